@@ -59,7 +59,7 @@ type effect struct {
 
 // recallEffects says of each problem which cause it has followed from lately.
 func (e *Engine) recallEffects(s *Status) {
-	stillThere := map[result]effect{} // what recovers and fails again is a new problem
+	stillThere := make(map[result]effect, len(e.effects)) // what recovers and fails again is a new problem
 	for i := range s.Problems {
 		p := &s.Problems[i]
 		r := result{p.Node, p.Check, p.Subject}

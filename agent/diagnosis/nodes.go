@@ -5,18 +5,15 @@ import "github.com/grapevine-mesh/grapevine/internal/health"
 // judgeNodes gives each node that is up the worst status of what is wrong on it. What it finds wrong on another node
 // counts there, and it is not unknown itself because it cannot reach one that is down.
 func (c *clusterState) judgeNodes(s *Status) {
-	reported := map[result]bool{}
-	for i := range s.Problems {
-		p := &s.Problems[i]
-		reported[result{p.Node, p.Check, p.Subject}] = true
-	}
 	worst := map[string]health.Status{}
-	hasProblem := map[checkOnNode]bool{}
+	staysUnknown := map[checkOnNode]bool{}
 	for _, p := range c.problems {
-		isReported := reported[result{p.Node, p.Check, p.Subject}] // the others are conclusions
-		if isReported && !c.isUnknownBecauseOfOthers(p) {
-			worst[p.site] = health.Worse(worst[p.site], p.Status)
-			hasProblem[checkOnNode{p.Node, p.Check}] = true
+		if !p.reported || c.isUnknownBecauseOfOthers(p) {
+			continue
+		}
+		worst[p.site] = health.Worse(worst[p.site], p.Status)
+		if p.Status == health.Unknown {
+			staysUnknown[checkOnNode{p.Node, p.Check}] = true
 		}
 	}
 	for i := range s.Nodes {
@@ -26,7 +23,7 @@ func (c *clusterState) judgeNodes(s *Status) {
 		}
 		n.Status = worst[n.Node]
 		for check, status := range n.Checks {
-			if status != health.Unknown || hasProblem[checkOnNode{n.Node, check}] {
+			if status != health.Unknown || staysUnknown[checkOnNode{n.Node, check}] {
 				continue
 			}
 			n.Checks[check] = health.OK

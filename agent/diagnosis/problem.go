@@ -22,7 +22,10 @@ type problem struct {
 	site    string   // the node on which the fault probably is
 	// standsForOthers is set if the subject is an address behind which there are nodes that are not named.
 	standsForOthers bool
+	// mainPart is the fault of the main part of a program, if the problem is about another part of it.
+	mainPart fault.Name
 
+	reported  bool      // a node reports it; the others are conclusions
 	harmless  bool      // it announces harm and does none yet
 	harmSince time.Time // since when it does
 	nodeAway  bool      // it only says that a node is away, which is wrong only if something follows from it

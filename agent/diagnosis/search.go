@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -58,8 +59,8 @@ func (c *clusterState) lastServerToFail(p, cause *problem) *problem {
 		return cause
 	}
 	for _, node := range c.controlPlane {
-		for _, server := range c.suspects[suspectKey{role{fault: fault.APIServer}, node}] {
-			if server.harmSince.After(cause.harmSince) && p.mayFollowFrom(server, p.fault.explanations[0], false) {
+		for _, server := range c.suspects[role{fault: fault.APIServer}][node] {
+			if server.harmSince.After(cause.harmSince) && p.mayFollowFrom(server, &p.fault.explanations[0], false) {
 				cause = server
 			}
 		}
@@ -70,11 +71,10 @@ func (c *clusterState) lastServerToFail(p, cause *problem) *problem {
 // findSameProgram returns the main part of a program that does not work if p is about another part of it, as in
 // k3s. All parts of it stop together.
 func (c *clusterState) findSameProgram(p *problem) *problem {
-	main := c.mainPart(p)
-	if main == "" || p.Status != health.Critical {
+	if p.mainPart == "" || p.Status != health.Critical {
 		return nil
 	}
-	for _, suspect := range c.suspects[suspectKey{role{fault: main}, p.Node}] {
+	for _, suspect := range c.suspects[role{fault: p.mainPart}][p.Node] {
 		if suspect.Status == health.Critical && suspect.Node == p.Node && suspect.Start().Sub(p.Start()).Abs() < foundLate {
 			return suspect
 		}
@@ -82,9 +82,9 @@ func (c *clusterState) findSameProgram(p *problem) *problem {
 	return nil
 }
 
-// mainPart returns the fault of the main part if p is about another part of the same program: the API server on
+// findMainPart returns the fault of the main part if p is about another part of the same program: the API server on
 // servers, and the kubelet on workers.
-func (c *clusterState) mainPart(p *problem) fault.Name {
+func (c *clusterState) findMainPart(p *problem) fault.Name {
 	n := c.listed[p.Node]
 	if n == nil {
 		return ""
@@ -120,8 +120,8 @@ func (c *clusterState) findBlamed(p *problem, blamed fault.Suspect) *problem {
 	}
 	itself := f.explanations[0]
 	itself.anyNode = itself.anyNode || usedAnywhere
-	for _, node := range in.nodesFor(itself) {
-		found := firstThatBreaks(part, c.suspects[suspectKey{itself.role, node}])
+	for node := range in.nodesFor(&itself) {
+		found := firstThatBreaks(part, c.suspects[itself.role][node])
 		if found != nil && (!mayFollow || found.Start().Before(p.Start())) {
 			p.guessed = false
 			return found // the check has looked: nothing else has to fit
@@ -166,18 +166,24 @@ func (c *clusterState) nodesBehind(p *problem) []string {
 }
 
 // nodesFor returns the nodes on which an explanation is searched for.
-func (in area) nodesFor(x explanation) []string {
-	if in.anyNode && x.anyNode {
-		return append(slices.Clip(in.nodes), anyNode)
+func (in area) nodesFor(x *explanation) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, node := range in.nodes {
+			if !yield(node) {
+				return
+			}
+		}
+		if in.anyNode && x.anyNode {
+			yield(anyNode)
+		}
 	}
-	return in.nodes
 }
 
 // possibleExplanations returns the explanations of a fault for which there is a problem somewhere.
 func (c *clusterState) possibleExplanations(f *knownFault) []explanation {
 	possible, ok := c.possible[f]
 	if !ok {
-		possible = slices.DeleteFunc(slices.Clone(f.explanations), func(x explanation) bool { return !c.roles[x.role] })
+		possible = slices.DeleteFunc(slices.Clone(f.explanations), func(x explanation) bool { return c.suspects[x.role] == nil })
 		c.possible[f] = possible
 	}
 	return possible
@@ -185,17 +191,19 @@ func (c *clusterState) possibleExplanations(f *knownFault) []explanation {
 
 // search returns a problem by which the first of the explanations is true.
 func (c *clusterState) search(p *problem, explanations []explanation, in area) *problem {
-	for _, x := range explanations {
+	for i := range explanations {
+		x := &explanations[i]
 		if p.rulesOut(x.path) {
 			continue
 		}
-		for _, node := range in.nodesFor(x) {
-			suspects := c.suspects[suspectKey{x.role, node}]
+		byNode := c.suspects[x.role]
+		for node := range in.nodesFor(x) {
+			suspects := byNode[node]
 			for _, suspect := range suspects[:min(len(suspects), maxSuspects)] {
-				if !suspect.breaksOnPath(x) || c.isCoincidence(p, suspect, x) {
+				if !p.mayFollowFrom(suspect, x, in.warnings) {
 					continue
 				}
-				if p.mayFollowFrom(suspect, x, in.warnings) && c.findSameProgram(suspect) != p {
+				if suspect.breaksOnPath(x) && !c.isCoincidence(p, suspect, x) && c.findSameProgram(suspect) != p {
 					p.guessed = x.guess
 					return suspect
 				}
@@ -212,7 +220,7 @@ func (p *problem) rulesOut(faults []fault.Name) bool {
 
 // breaksOnPath reports whether a problem harms what uses it through others. If its check says what it
 // breaks, that has to be one of them.
-func (p *problem) breaksOnPath(x explanation) bool {
+func (p *problem) breaksOnPath(x *explanation) bool {
 	if x.role.kind != isFault || len(x.path) < 2 || len(p.Breaks) == 0 {
 		return true
 	}
@@ -221,21 +229,21 @@ func (p *problem) breaksOnPath(x explanation) bool {
 
 // isCoincidence reports whether several nodes have the problem, and only this one has the suspect: the
 // same on several nodes has one cause.
-func (c *clusterState) isCoincidence(p, suspect *problem, x explanation) bool {
+func (c *clusterState) isCoincidence(p, suspect *problem, x *explanation) bool {
 	return x.role.kind != breaksFault && suspect.site == p.site && suspect.fault.Level < fault.Cluster &&
 		len(c.sites[p.fault.Name]) == severalNodes && len(c.sites[suspect.fault.Name]) == 1
 }
 
 // mayFollowFrom reports whether a suspect can explain p: it does harm, is as bad, has changed lately,
 // and began no later or is found that much later. x is how p uses it.
-func (p *problem) mayFollowFrom(suspect *problem, x explanation, warnings bool) bool {
-	guess := x.guess
-	if suspect.blames(p) {
-		return false // it is the other way round
-	}
+func (p *problem) mayFollowFrom(suspect *problem, x *explanation, warnings bool) bool {
 	if suspect.fault.Name == p.fault.Name && !p.mayFollowFromSame(suspect, x) {
 		return false
 	}
+	if suspect.blames(p) {
+		return false // it is the other way round
+	}
+	guess := x.guess
 	if suspect.harmless || suspect.harmSince.After(p.latestBeginOf(suspect, guess)) {
 		return false
 	}
@@ -256,12 +264,16 @@ func (p *problem) mayFollowFrom(suspect *problem, x explanation, warnings bool) 
 
 // mayFollowFromSame reports whether p can follow from a problem of the same fault: a service from one of
 // its servers, or a pod from another one that breaks what it needs.
-func (p *problem) mayFollowFromSame(suspect *problem, x explanation) bool {
-	isOther := p.Form != suspect.Form // such as a network that is cut off, and one that leads to another node
-	if p.fault.Each {
-		isOther = p.id() != suspect.id()
+func (p *problem) mayFollowFromSame(suspect *problem, x *explanation) bool {
+	switch {
+	case p.Status == health.Unknown, p.standsForOthers && !suspect.standsForOthers:
+		return true
+	case x.role.kind != breaksFault:
+		return false
+	case p.fault.Each:
+		return p.id() != suspect.id()
 	}
-	return p.Status == health.Unknown || p.standsForOthers && !suspect.standsForOthers || x.role.kind == breaksFault && isOther
+	return p.Form != suspect.Form // such as a network that is cut off, and one that leads to another node
 }
 
 // isUsedUp reports whether a resource is so short that who needs more of it fails at any time. The

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -31,8 +32,7 @@ type clusterState struct {
 	sites     map[fault.Name][]string // the nodes that have a fault, up to severalNodes
 
 	// suspects may explain other problems. The worst come first, then the oldest.
-	suspects map[suspectKey][]*problem
-	roles    map[role]bool                 // those of all suspects
+	suspects map[role]problemsByNode
 	possible map[*knownFault][]explanation // without what nobody reports; filled when it is needed
 }
 
@@ -41,11 +41,8 @@ type mention struct {
 	subject string
 }
 
-// suspectKey is where a problem is looked for: in a role, on a node or on any.
-type suspectKey struct {
-	role role
-	node string
-}
+// problemsByNode has the problems of each node, and under anyNode those that also do harm elsewhere.
+type problemsByNode map[string][]*problem
 
 const anyNode = ""
 
@@ -55,7 +52,7 @@ func (e *Engine) survey(s *Status) *clusterState {
 		now: s.Time, engine: e, etcd: s.Etcd,
 		nodes: make(map[string]string, 2*len(s.Nodes)), listed: make(map[string]*Node, len(s.Nodes)), agentless: map[string]bool{},
 		mentions: map[mention]int{}, reporters: map[fault.Name]int{}, sites: map[fault.Name][]string{},
-		suspects: map[suspectKey][]*problem{}, roles: map[role]bool{}, possible: map[*knownFault][]explanation{},
+		suspects: map[role]problemsByNode{}, possible: map[*knownFault][]explanation{},
 	}
 	for i := range s.Nodes {
 		c.addNode(&s.Nodes[i])
@@ -65,7 +62,7 @@ func (e *Engine) survey(s *Status) *clusterState {
 		c.addProblem(nodeAwayProblem(&s.Away[i], s.Time)).nodeAway = true
 	}
 	for i := range s.Problems {
-		c.addProblem(&s.Problems[i])
+		c.addProblem(&s.Problems[i]).reported = true
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
@@ -88,14 +85,19 @@ func (e *Engine) survey(s *Status) *clusterState {
 
 // compareCandidates puts first what explains other problems best.
 func compareCandidates(a, b *problem) int {
-	return cmp.Or(
-		b.Status.Compare(a.Status),
-		cmp.Compare(health.BoolValue(a.harmless), health.BoolValue(b.harmless)),
-		a.began.Compare(b.began),
-		cmp.Compare(a.Node, b.Node),
-		cmp.Compare(a.Check, b.Check),
-		cmp.Compare(a.Subject, b.Subject),
-	)
+	switch { // cmp.Or would compare all fields each time, and a large cluster has thousands of problems
+	case a.Status != b.Status:
+		return b.Status.Compare(a.Status)
+	case a.harmless != b.harmless:
+		return cmp.Compare(health.BoolValue(a.harmless), health.BoolValue(b.harmless))
+	case !a.began.Equal(b.began):
+		return a.began.Compare(b.began)
+	case a.Node != b.Node:
+		return strings.Compare(a.Node, b.Node)
+	case a.Check != b.Check:
+		return strings.Compare(a.Check, b.Check)
+	}
+	return strings.Compare(a.Subject, b.Subject)
 }
 
 // addNode learns the names by which problems may mention a node. An address that
@@ -117,7 +119,10 @@ func (c *clusterState) addNode(n *Node) {
 
 // nodeAt returns the node of a name or address, with a port or without; empty if there is none.
 func (c *clusterState) nodeAt(address string) string {
-	return cmp.Or(c.nodes[address], c.nodes[withoutPort(address)])
+	if node := c.nodes[address]; node != "" || !strings.Contains(address, ":") {
+		return node
+	}
+	return c.nodes[withoutPort(address)]
 }
 
 // nodeOfSubject returns the node that p names as its subject; empty if it names none. At a loopback address, a server
@@ -144,7 +149,8 @@ func (c *clusterState) addProblem(result *Problem) *problem {
 		p.addNode(node)
 		c.mentions[mention{name, node}]++ // again below: who blames another has looked
 	}
-	p.addNode(c.nodeOfSubject(p))
+	nodeOfSubject := c.nodeOfSubject(p)
+	p.addNode(nodeOfSubject)
 	p.accused = p.nodes[1:]
 	if c.mentions[mention{name, p.Node}] == 0 && p.Status != health.Unknown {
 		c.reporters[name]++
@@ -162,7 +168,8 @@ func (c *clusterState) addProblem(result *Problem) *problem {
 			c.agentless[node] = true
 		}
 	}
-	p.standsForOthers = p.fault.Shared && len(p.nodes) == 1 && c.nodeOfSubject(p) == ""
+	p.standsForOthers = p.fault.Shared && len(p.nodes) == 1 && nodeOfSubject == ""
+	p.mainPart = c.findMainPart(p)
 	if c.isOnControlPlane(p) && !slices.Contains(c.controlPlane, p.Node) {
 		c.controlPlane = append(c.controlPlane, p.Node)
 	}
@@ -232,12 +239,14 @@ func (c *clusterState) addSuspect(p *problem) {
 }
 
 func (c *clusterState) listSuspect(p *problem, r role, everywhere bool) {
-	c.roles[r] = true
-	on := suspectKey{r, p.site}
-	c.suspects[on] = append(c.suspects[on], p)
+	suspects := c.suspects[r]
+	if suspects == nil {
+		suspects = problemsByNode{}
+		c.suspects[r] = suspects
+	}
+	suspects[p.site] = append(suspects[p.site], p)
 	if everywhere && !p.nodeAway { // a node that is away harms only what was on it
-		anywhere := suspectKey{r, anyNode}
-		c.suspects[anywhere] = append(c.suspects[anywhere], p)
+		suspects[anyNode] = append(suspects[anyNode], p)
 	}
 }
 
