@@ -14,7 +14,7 @@ import (
 // TestForms holds that checks, or the diagnosis, report each form that has steps of its own.
 func TestForms(t *testing.T) {
 	var checks strings.Builder
-	for _, dir := range []string{"../../collectors", "../../smoke", "../../internal/probe", "../../mesh", "../diagnosis", "."} {
+	for _, dir := range []string{"../../collectors", "../../smoke", "../../internal/probe", "../../internal/kube", "../../mesh", "../diagnosis", "."} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, "steps.go") {
 				return err

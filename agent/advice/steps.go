@@ -228,8 +228,11 @@ var remedies = map[fault.Name]remedy{
 		{onServer, "They are fast? Check the network between the members for lost packets", "ping -c 50 -i 0.2 ADDRESS"},
 	}, avoid: "Do not raise any timeouts before you know which of the two it is."},
 	fault.APIServer: {
-		title:  "The API server is unhealthy",
-		titles: map[fault.Form]string{fault.Balancer: "The address of the API servers does not lead to them"},
+		title: "The API server is unhealthy",
+		titles: map[fault.Form]string{
+			fault.Balancer:   "The address of the API servers does not lead to them",
+			fault.Unresolved: "The name of the API servers does not resolve",
+		},
 		steps: []step{
 			{onNode, "Ask it which of its checks fails", "curl -m 10 -skG -d verbose https://{subject}/readyz"},
 			{onNode, "Read its log", "{log kube-apiserver}"},
@@ -385,6 +388,10 @@ func apiServerForms() map[fault.Form][]step {
 		{onNode, "The API servers run, but nodes do not reach them at this address. See which machine has it", "getent ahosts {host}"},
 		{anywhere, "Start the load balancer on that machine, such as HAProxy or keepalived. It runs? Look for a firewall before it", ""},
 		{kubectl, "Until then, use one of the API servers itself", "kubectl --server=https://{peer}:6443 get nodes"},
+	}
+	forms[fault.Unresolved] = []step{
+		{onNode, "See which name servers it asks, and which names it knows itself", "cat /etc/resolv.conf /etc/hosts"},
+		{anywhere, "Add {host} to those name servers again. Until then, add it to /etc/hosts on each node", ""},
 	}
 	return forms
 }

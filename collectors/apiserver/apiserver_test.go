@@ -1,10 +1,13 @@
 package apiserver
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -96,5 +99,24 @@ func TestProxy(t *testing.T) {
 		if verdict.Form != want.form {
 			t.Errorf("%s: %q", file, verdict.Form)
 		}
+	}
+}
+
+// If no name server answers, the API server is not to blame.
+func TestWithoutNameServer(t *testing.T) {
+	const host = "api.example.internal:6443"
+	usual := net.DefaultResolver
+	t.Cleanup(func() { net.DefaultResolver = usual })
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("network is unreachable")
+	}}
+	kubeconfig := "{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], " +
+		"clusters: [{name: c, cluster: {server: 'https://" + host + "', insecure-skip-tls-verify: true}}]}"
+	s := Check.Settings().(*settings)
+	s.Timing = check.Every(time.Minute, 40*time.Second)
+	got := checktest.Start(t, s, checktest.Node(t, map[string]string{"/etc/kubernetes/kubelet.conf": kubeconfig})).Run(t)
+	verdict := got.Expect(host, health.Critical, "has a name that does not resolve")
+	if verdict.Form != fault.Unresolved || !slices.Contains(verdict.Blames, fault.Suspect{Fault: fault.Resolver}) {
+		t.Errorf("%+v", verdict)
 	}
 }

@@ -90,13 +90,16 @@ func (t *target) checkRead(ctx context.Context, r *check.Report, subject *check.
 func (t *target) recordRequest(r *check.Report, subject *check.Subject, host, operation string, answer *probe.Answer, err error) bool {
 	e, failed := errors.AsType[*kube.Error](err)
 	requests.Done(r, cmp.Or(answer.Request, answer.Took), !failed, host, operation)
-	if failed {
-		t.reconnectAt = time.Time{}
-		form := e.Form
-		if t.isProxy && form == fault.NotRunning { // otherwise it is the API server behind the proxy that fails
-			form = fault.Proxy
-		}
-		subject.Find(e.Status(), "%s", e.Text).Is(form)
+	if !failed {
+		return true
 	}
-	return !failed
+	t.reconnectAt = time.Time{}
+	finding := subject.Find(e.Status(), "%s", e.Text).Is(e.Form)
+	switch {
+	case e.Form == fault.NotRunning && t.isProxy: // otherwise it is the API server behind the proxy that fails
+		finding.Is(fault.Proxy)
+	case e.Form == fault.Unresolved && !probe.IsUnknownName(answer.Err):
+		finding.Blames(fault.Resolver)
+	}
+	return false
 }

@@ -9,6 +9,7 @@ const (
 	NotRunning  Form = "not-running" // connections are refused
 	Proxy       Form = "proxy"       // the same of a proxy for the API server, on the node that uses it
 	Balancer    Form = "balancer"    // the address of the API servers, which does not lead to them
+	Unresolved  Form = "unresolved"  // the name of the API servers
 	ShutsDown   Form = "shuts-down"  // it finishes the requests that it has
 	Hangs       Form = "hangs"       // it accepts connections, and does not answer
 	Defragments Form = "defragments" // an etcd member that is busy with that

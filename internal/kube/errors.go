@@ -62,6 +62,9 @@ func explainNoResponse(a *probe.Answer) *Error {
 	if probe.RefusesCertificate(a.Err) {
 		return &Error{IsCredentials: true, Text: "rejected the client certificate: " + a.Why()}
 	}
+	if a.IsUnresolved() {
+		return &Error{Text: "has a name that does not resolve: " + probe.Cause(a.Err, a.Took), Form: fault.Unresolved}
+	}
 	return &Error{Text: "does not answer: " + a.Why(), Form: probe.FormOf(a.Err)}
 }
 

@@ -54,3 +54,23 @@ func TestConnectToName(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 }
+
+// The connection to a name server is not taken for that to the server.
+func TestSilentNameServer(t *testing.T) {
+	nameServer, err := net.ListenPacket("udp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nameServer.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	defer cancel()
+	usual := net.DefaultResolver
+	defer func() { net.DefaultResolver = usual }()
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		defer cancel() // the request ends while it waits for the response
+		return new(net.Dialer).DialContext(ctx, "udp", nameServer.LocalAddr().String())
+	}}
+	if a := Connect(ctx, "api.example.internal:6443", nil); !a.IsUnresolved() || a.Dial != 0 {
+		t.Errorf("%+v", a)
+	}
+}

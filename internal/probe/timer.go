@@ -25,19 +25,29 @@ type timer struct {
 	life         time.Duration // see Answer.Life
 }
 
+// resolving is the stage until the addresses of a name are known.
+const resolving = "its name was not resolved"
+
 func newTimer() *timer { return &timer{started: time.Now()} }
 
 // trace returns callbacks that start and end the phases.
 func (t *timer) trace() *httptrace.ClientTrace {
 	return &httptrace.ClientTrace{
 		DNSStart: func(httptrace.DNSStartInfo) {
-			t.start("its name was not resolved", &t.phases.Resolve)
+			t.start(resolving, &t.phases.Resolve)
+		},
+		DNSDone: func(info httptrace.DNSDoneInfo) {
+			if info.Err == nil {
+				t.start("", nil)
+			}
 		},
 		ConnectStart: func(string, string) {
-			t.start("no connection", &t.phases.Dial)
+			if !t.isResolving() { // else this is the connection to a name server
+				t.start("no connection", &t.phases.Dial)
+			}
 		},
 		ConnectDone: func(_, _ string, err error) {
-			if err == nil { // after an error, the client may try another address
+			if err == nil && !t.isResolving() { // after an error, the client may try another address
 				t.start("", nil)
 			}
 		},
@@ -58,6 +68,12 @@ func (t *timer) trace() *httptrace.ClientTrace {
 			t.start("the answer began and did not end", nil)
 		},
 	}
+}
+
+func (t *timer) isResolving() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.stage == resolving
 }
 
 // start ends the current phase and starts another one. phase may be nil.
