@@ -94,7 +94,7 @@ test-programs:
 
 # It renews the rows of docs/faults.md. OUT gets a directory of recordings for each fault: go run ./agent/diagnosis/evaluate bin/faults/*
 .PHONY: test-faults
-test-faults: kubeadm-programs $(BIN)/prometheus ## Inject faults into a cluster of kubeadm, 100 minutes (ONLY=disk OUT=dir HEALTHY=30m)
+test-faults: kubeadm-programs $(BIN)/prometheus $(BIN)/chronyd ## Inject faults into a cluster of kubeadm, 100 minutes (ONLY=disk OUT=dir HEALTHY=30m)
 	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -overlay test/faults/testdata/overlay.json -o $(BIN)/grapevine-skew ./cmd/grapevine
 	GRAPEVINE_TEST=faults $(GO) test -count=1 -v -timeout 3h -run '^TestFaults$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m)
@@ -311,11 +311,19 @@ $(BIN)/govulncheck: tools/govulncheck.version
 	GOBIN=$(BIN) $(GO) install golang.org/x/vuln/cmd/govulncheck@$$(cat $<)
 	@touch $@
 
-# It forwards notifications of Alertmanager to a chat. The package is only unpacked, because it would run a service.
+# It forwards notifications of Alertmanager to a chat.
 $(BIN)/alertmanager-irc-relay:
-	dir=$$(mktemp -d) && cd $$dir && \
-	  { apt-get download -q $(@F) || { apt-get update -q && apt-get download -q $(@F); }; } && \
-	  dpkg-deb --extract *.deb . && cp usr/bin/$(@F) $@ && rm -r $$dir
+	$(call unpack,$(@F),usr/bin/$(@F))
+
+$(BIN)/chronyd:
+	$(call unpack,chrony,usr/bin/chronyc usr/sbin/chronyd)
+
+# unpack copies FILES of a Debian PACKAGE to bin/. The package is not installed, because it would run a service.
+define unpack
+mkdir -p $(BIN) && dir=$$(mktemp -d) && cd $$dir && \
+  { apt-get download -q $(1) || { apt-get update -q && apt-get download -q $(1); }; } && \
+  dpkg-deb --extract *.deb . && cp $(2) $(BIN)/ && rm -r $$dir
+endef
 
 # The race detector needs a C compiler.
 .PHONY: cc

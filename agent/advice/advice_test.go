@@ -107,7 +107,7 @@ func TestStepsFitTheNode(t *testing.T) {
 		{"etcd as a service", Cause{Fault: fault.Etcd, Form: fault.Hangs, Node: kubespray}, []Step{
 			{"On n1: Restart this member only.", "systemctl restart etcd"},
 			{"On n1: It hangs again? Read why.", "journalctl --no-pager -u etcd -n 50"},
-			{"On n1: See how the other members are.", "etcdctl endpoint health --cluster"},
+			{"On n1: Wait until it has started. Then see how it and the other members are.", "etcdctl endpoint health --cluster"},
 		}},
 		{"etcd as a service that has stopped", Cause{Fault: fault.Etcd, Form: fault.NotRunning, Node: kubespray}, []Step{
 			{"On n1: Start it.", "systemctl restart etcd"},

@@ -116,14 +116,15 @@ var remedies = map[fault.Name]remedy{
 			},
 			fault.FailedService: {
 				{onNode, "See which services have failed", "systemctl --no-pager --state=failed,auto-restart"},
-				{onNode, "Read why, repair it, and start the service", "systemctl status --no-pager UNIT; systemctl restart UNIT"},
+				{onNode, "Read why, and repair that", "journalctl --no-pager -u UNIT -n 30"},
+				{onNode, "Start the service", "systemctl reset-failed UNIT; systemctl restart UNIT"},
 			},
 		},
 	},
 	fault.Silent: {title: "The node is down, cut off or restarting", steps: []step{
 		{anywhere, "Look at {node} from outside: its console, its power, its hypervisor or cloud", ""},
 		{onNode, "It runs? Then look at its network, on its console", "ip -s link; ip route"},
-		{onNode, "Has it restarted? See what it logged before", "journalctl --no-pager -b -1 -n 50"},
+		{onNode, "Has it restarted? See what it logged before, the newest first", `journalctl --no-pager -r -n 50 --until "$(uptime -s)"`},
 	}, avoid: "If {node} has an etcd member, do not touch any other control plane node until it is back."},
 	fault.Agent: {title: "The Grapevine agent does not run, or hangs", steps: []step{
 		{onNode, "Start it", "systemctl restart grapevine"},
@@ -356,7 +357,7 @@ var etcdDoesNotRun = []step{
 var etcdHangs = []step{
 	{onNode, "Restart this member only", "{restart etcd}"},
 	{onNode, "It hangs again? Read why", "{log etcd}"},
-	{onNode, "See how the other members are", "{etcdctl} endpoint health --cluster"},
+	{onNode, "Wait until it has started. Then see how it and the other members are", "{etcdctl} endpoint health --cluster"},
 }
 
 // componentForms has the steps for a component of the control plane.

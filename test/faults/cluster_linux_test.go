@@ -49,7 +49,7 @@ func startCluster(t *testing.T) *cluster {
 		"node-2": {"/var/lib/containerd": startLoopDisk(t, memory, 2<<30), "/srv/files": c.fileServer.Dir},
 	}
 	c.Cluster = kubeadm.NeedCluster(t, kubeadm.Options{
-		ControlPlanes: 3, Workers: 3, Programs: []string{"grapevine-skew"}, Disks: disks,
+		ControlPlanes: 3, Workers: 3, Programs: []string{"grapevine-skew", "chronyd", "chronyc"}, Disks: disks,
 	})
 	for _, n := range c.Nodes {
 		transport := &http.Transport{DialContext: n.Host.Dial, DisableKeepAlives: true} // faults may break connections

@@ -44,8 +44,8 @@ func (c *cluster) etcdFaults(ctx context.Context) []fault {
 					c.etcdDisk.Heal()
 					return nil
 				}),
-				Words: []string{"move-leader ID", "move-leader $(etcdctl member list | grep cp-2 | cut -d, -f1)"},
-				Reads: []string{"etcdctl move-leader"}, // another member may lead already, as the step before shows
+				Words:      []string{"move-leader ID", "move-leader $(etcdctl member list | grep cp-2 | cut -d, -f1)"},
+				Conditions: []kubeadm.Condition{{Text: "Make that member the leader", Command: "etcdctl endpoint status | cut -d, -f9 | grep true"}},
 			},
 		},
 		{
@@ -53,7 +53,7 @@ func (c *cluster) etcdFaults(ctx context.Context) []fault {
 			injected: "SIGSTOP to the etcd leader",
 			cause:    []string{`^cp-1\|etcd\|`},
 			inject:   func() error { return errors.Join(c.leadEtcd(ctx), typed("cp-1", "pkill -STOP -x etcd")()) },
-			by:       kubeadm.Operator{Reads: []string{"etcdctl()"}}, // the new container may not have started yet
+			by:       kubeadm.Operator{ByHand: after("Restart this member only", typed("cp-1", kubeadm.AwaitEtcd))},
 		},
 		{
 			name:     "etcd-disk-full",

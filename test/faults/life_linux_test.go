@@ -45,7 +45,10 @@ systemctl restart kubelet`
 const restartScheduler = "crictl stop $(crictl ps -q --name '^kube-scheduler$'); systemctl restart kubelet"
 
 // slowEtcd is true while many pods start or end: all nodes share the processors of one computer.
-var slowEtcd = []string{`\|etcd\|\S+ \w+: .* (took \S+ s to read a key|for a database commit)`}
+var slowEtcd = []string{
+	`\|etcd\|\S+ \w+: .* (took \S+ s to read a key|for a database commit)`,
+	`\|apiserver\|\S+ \w+: .* took \S+ s to read one object`, // from etcd
+}
 
 // restartedControlPlane are the findings that are true while the control plane of cp-3 restarts.
 var restartedControlPlane = []string{
@@ -90,9 +93,12 @@ type doneTask struct {
 // usualLife begins with an upgrade of the agents, and then repeats the routine of operators.
 func (c *cluster) usualLife(ctx context.Context, duration time.Duration) fault {
 	upgrade := task{
-		name:         "upgrade the agents",
-		do:           func() error { return c.UpgradeGrapevine(ctx, "deploy/helm/grapevine", values) },
-		trueFindings: []string{`\|clock\|kernel`}, // the machines have no time service, and the older agents cannot ignore that
+		name: "upgrade the agents",
+		do:   func() error { return c.UpgradeGrapevine(ctx, "deploy/helm/grapevine", values) },
+		trueFindings: []string{
+			`\|clock\|kernel`, // the machines have no time service, and the older agents cannot ignore that
+			`\|host-network\|\S+ unknown: .* nothing listens on its echo port`, // while the agent there is replaced
+		},
 	}
 	l := &life{logf: c.logf, current: upgrade}
 	return fault{

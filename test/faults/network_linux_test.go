@@ -30,8 +30,8 @@ func (c *cluster) networkFaults(ctx context.Context) []fault {
 			cause:    []string{`^node-1\|link\|conntrack`},
 			inject:   typed("node-1", kubeadm.FillConnectionTable),
 			by: kubeadm.Operator{
-				Reads:  []string{"sysctl -w net.netfilter"}, // the limit is that of this computer, which is not the machine's to change
-				ByHand: after("who has so many connections", typed("node-1", "conntrack -D -d 127.0.2.1 >/dev/null")),
+				Failures: []kubeadm.Failure{kubeadm.SharedConnectionLimit},
+				ByHand:   after("who has so many connections", typed("node-1", "conntrack -D -d 127.0.2.1 >/dev/null")),
 			},
 		},
 		{
@@ -90,8 +90,8 @@ func (c *cluster) networkFaults(ctx context.Context) []fault {
 				return nil
 			},
 			by: kubeadm.Operator{
-				Words: []string{"ADDRESS", node1.Address},
-				Reads: []string{"grapevine status"},
+				Words:    []string{"ADDRESS", node1.Address},
+				Failures: []kubeadm.Failure{kubeadm.StatusOfPartition},
 				ByHand: after("find where packets stop", func() error {
 					c.Site.Network.Heal()
 					return nil

@@ -3,6 +3,8 @@ package faults
 import (
 	"context"
 	"errors"
+	"slices"
+	"testing"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
@@ -44,8 +46,7 @@ func (c *cluster) nodeFaults(ctx context.Context) []fault {
 			inject:   typed("cp-2", "mkdir -p /etc/haproxy; echo nonsense >/etc/haproxy/haproxy.cfg; systemctl start haproxy || true"),
 			by: kubeadm.Operator{
 				Words:  []string{"UNIT", "haproxy"},
-				Reads:  []string{"systemctl status"}, // it fails until the configuration is repaired
-				ByHand: after("Read why, repair it", typed("cp-2", "systemctl stop haproxy; systemctl reset-failed; rm /etc/haproxy/haproxy.cfg")),
+				ByHand: after("Read why, and repair that", typed("cp-2", repairHAProxy)),
 			},
 		},
 		{
@@ -91,8 +92,8 @@ func (c *cluster) nodeFaults(ctx context.Context) []fault {
 				return nil
 			},
 			by: kubeadm.Operator{
-				Words: []string{"ADDRESS", machine.GatewayAddress},
-				Reads: []string{"nc "}, // no server answers there
+				Words:    []string{"ADDRESS", machine.GatewayAddress},
+				Failures: []kubeadm.Failure{{Command: "nc ", Output: "Connection refused"}},
 				ByHand: after("Start it, or repair the network", func() error {
 					c.fileServer.Heal()
 					return nil
@@ -104,21 +105,28 @@ func (c *cluster) nodeFaults(ctx context.Context) []fault {
 			injected: "the clock of node-1 is 90 s ahead, for its agent alone, which restarts, for 80 s",
 			hold:     80 * time.Second,
 			cause:    []string{`^node-1\|clock\|peers`, `\|clock\|`},
-			inject:   func() error { return c.replaceAgent(ctx, "node-1", "grapevine-skew") },
+			prepare:  func(t *testing.T) { must(t, c.importAgent(ctx, "node-1", "grapevine-skew")) },
+			inject:   func() error { return c.deleteAgentPod(ctx, "node-1") },
 			by: kubeadm.Operator{
-				Reads:  []string{"chronyc"}, // the clock is that of this computer, so no time service may set it
-				ByHand: after("set the clock", func() error { return c.replaceAgent(ctx, "node-1", "grapevine") }),
+				ByHand: slices.Concat(
+					after("If there is none, install one", typed("node-1", startChrony)),
+					after("set the clock", func() error {
+						return errors.Join(c.importAgent(ctx, "node-1", "grapevine"), c.deleteAgentPod(ctx, "node-1"))
+					}),
+				),
 			},
 		},
 	}
 }
 
-// replaceAgent replaces the image of a node's agent by that of another program.
-func (c *cluster) replaceAgent(ctx context.Context, node, program string) error {
-	return errors.Join(
-		c.typing(ctx)(node, program+" image | ctr -n k8s.io images import -")(),
-		c.deleteAgentPod(ctx, node),
-	)
+const repairHAProxy = `printf 'frontend unused\n bind 127.0.0.1:8404\n timeout client 1s\n' >/etc/haproxy/haproxy.cfg`
+
+// startChrony starts a time service that has no servers. With -x it never sets the clock, which is that of this computer.
+const startChrony = `systemd-run --unit=test-chrony --service-type=forking chronyd -x -u root 'local stratum 10'`
+
+// importAgent makes a program the image of the next pod of a node's agent.
+func (c *cluster) importAgent(ctx context.Context, node, program string) error {
+	return c.typing(ctx)(node, program+" image | ctr -n k8s.io images import -")()
 }
 
 // machineFaults are those of whole machines: they hang, or are switched off.
@@ -186,7 +194,6 @@ func (c *cluster) machineFaults(ctx context.Context) []fault {
 // atConsole is an operator who looks at a silent machine from outside, and repairs it.
 func atConsole(repair func() error) kubeadm.Operator {
 	return kubeadm.Operator{
-		Reads:  []string{"journalctl --no-pager -b -1"}, // it may not have restarted
 		ByHand: after("from outside", repair),
 	}
 }

@@ -20,10 +20,24 @@ type Operator struct {
 	ByHand []Action
 	// Words are what the operator inserts into printed commands: "ID", "the command that finds it".
 	Words []string
-	// Reads are beginnings of commands that say what is wrong also by their exit code.
-	Reads []string
+	// Failures are the commands that may end with another code than 0.
+	Failures []Failure
 	// Skips are parts of the texts of steps that do not apply.
 	Skips []string
+	// Conditions are for steps that apply only sometimes.
+	Conditions []Condition
+}
+
+// Failure is a command that ends with an error, such as one that asks a server which is down.
+type Failure struct {
+	Command string // its beginning
+	Output  string // a part of what it has to print then
+}
+
+// Condition is what an operator finds out before a step. The step is done if the command ends with 0.
+type Condition struct {
+	Text    string // a part of the step's
+	Command string // typed where the step's command is
 }
 
 // Action is what an operator does after a step with this text.
@@ -71,12 +85,15 @@ func (c *Cluster) RepairByHand(ctx context.Context, o Operator) {
 func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shell shell, logf func(format string, args ...any)) error {
 	var errs []error
 	for _, node := range c.placesOf(step) {
+		if !o.applies(ctx, step, node, shell) {
+			logf("does not apply: %s", step.Text)
+			continue
+		}
 		command := strings.NewReplacer(o.Words...).Replace(step.Command)
 		output, err := node.Type(ctx, shell[node.Name]+command)
 		shell[node.Name] += functionDefinition.FindString(command)
 		logf("%s# %s\n%s", node.Name, command, output)
-		mayFail := slices.ContainsFunc(o.Reads, func(beginning string) bool { return strings.HasPrefix(command, beginning) })
-		if err != nil && !mayFail {
+		if err != nil && !o.expectsFailure(command, output) {
 			errs = append(errs, err)
 		}
 	}
@@ -87,6 +104,23 @@ func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shel
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// applies reports whether a step has no condition, or one that is true on a node.
+func (o Operator) applies(ctx context.Context, step advice.Step, node *machine.Machine, shell shell) bool {
+	for _, condition := range o.Conditions {
+		if strings.Contains(step.Text, condition.Text) {
+			_, err := node.Type(ctx, shell[node.Name]+condition.Command)
+			return err == nil
+		}
+	}
+	return true
+}
+
+func (o Operator) expectsFailure(command, output string) bool {
+	return slices.ContainsFunc(o.Failures, func(f Failure) bool {
+		return strings.HasPrefix(command, f.Command) && strings.Contains(output, f.Output)
+	})
 }
 
 // otherThan returns a worker that the fault of a node leaves alone.

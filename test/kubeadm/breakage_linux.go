@@ -13,3 +13,13 @@ const FillConnectionTable = `for host in $(seq 250); do
 		conntrack --load-file - >/tmp/conntrack 2>&1 || break
 done
 grep 'not enough memory' /tmp/conntrack`
+
+// SharedConnectionLimit is the limit of the connection tracking table, which is that of this computer: its kernel
+// does not let a machine change it.
+var SharedConnectionLimit = Failure{Command: "sysctl -w net.netfilter", Output: `key "net.netfilter.nf_conntrack_max"`}
+
+// StatusOfPartition is grapevine status, which ends with 2 if something is critical.
+var StatusOfPartition = Failure{Command: "grapevine status", Output: "CAUSE: The network is partitioned"}
+
+// AwaitEtcd returns when the member of a node is healthy.
+const AwaitEtcd = "until curl -m 5 -fs http://127.0.0.1:2381/health; do sleep 1; done"

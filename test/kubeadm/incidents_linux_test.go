@@ -77,7 +77,7 @@ var incidents = []incident{
 	},
 	{
 		name: "etcd hangs", on: "cp-1", inject: "pkill -STOP -x etcd", cause: "etcd",
-		by: Operator{Reads: []string{"etcdctl()"}}, // the new container may not have started yet
+		by: Operator{ByHand: []Action{{"Restart this member only", Typed("cp-1", AwaitEtcd)}}},
 	},
 	{
 		name: "etcd without a manifest", on: "cp-1", inject: "mv /etc/kubernetes/manifests/etcd.yaml .", cause: "etcd",
@@ -105,7 +105,6 @@ var incidents = []incident{
 		name: "node cut off", on: "node-1", cause: "silent",
 		inject: "iptables -t raw -A PREROUTING -i eth0 -j DROP; iptables -t raw -A OUTPUT -o eth0 -j DROP",
 		by: Operator{
-			Reads:  []string{"journalctl --no-pager -b -1"}, // it has not restarted
 			ByHand: []Action{{"look at its network", Typed("node-1", "iptables -t raw -F")}},
 		},
 	},
@@ -118,7 +117,6 @@ var incidents = []incident{
 		name: "pulled cable", on: "node-1", cause: "silent",
 		begin: func(_ context.Context, c *Cluster) error { return c.Node("node-1").Host.Unplug() },
 		by: Operator{
-			Reads: []string{"journalctl --no-pager -b -1"}, // it has not restarted
 			ByHand: []Action{{"look at its network", func(_ context.Context, c *Cluster) error {
 				return c.Node("node-1").Host.Plug()
 			}}},
@@ -131,8 +129,8 @@ var incidents = []incident{
 			return nil
 		},
 		by: Operator{
-			Words: []string{"ADDRESS", "10.77.0.1"},
-			Reads: []string{"grapevine status", "tracepath"},
+			Words:    []string{"ADDRESS", "10.77.0.1"},
+			Failures: []Failure{StatusOfPartition},
 			ByHand: []Action{{"find where packets stop", func(_ context.Context, c *Cluster) error {
 				c.Site.Network.Heal()
 				return nil
@@ -142,8 +140,8 @@ var incidents = []incident{
 	{
 		name: "full connection table", on: "node-1", inject: FillConnectionTable, cause: "link",
 		by: Operator{
-			Reads:  []string{"sysctl -w net.netfilter"}, // the limit is that of this computer, which is not the machine's to change
-			ByHand: []Action{{"who has so many connections", Typed("node-1", "conntrack -D -d 127.0.2.1 >/dev/null")}},
+			Failures: []Failure{SharedConnectionLimit},
+			ByHand:   []Action{{"who has so many connections", Typed("node-1", "conntrack -D -d 127.0.2.1 >/dev/null")}},
 		},
 	},
 	{name: "Docker hangs", on: "node-1", inject: "systemctl start docker && pkill -STOP -x dockerd", cause: "docker"},
@@ -156,7 +154,7 @@ var incidents = []incident{
 	{
 		name: "no pod of cluster DNS", on: "cp-1", inject: "kubectl -n kube-system scale deployment coredns --replicas=0",
 		cause: "dns", says: "no ready endpoint",
-		by: Operator{Reads: []string{"kubectl -n kube-system logs"}}, // the new pods may not have started yet
+		by: Operator{ByHand: []Action{{"Start two", Typed("cp-1", "kubectl -n kube-system rollout status deployment coredns")}}},
 	},
 	{
 		name: "cluster DNS with a wrong configuration", on: "cp-1", cause: "pods kube-system/coredns",
@@ -173,9 +171,9 @@ var incidents = []incident{
 	{
 		name: "image that does not exist", on: "cp-1", inject: missingImage, cause: "pods kube-system/reporter",
 		by: Operator{
-			Words:  []string{"IMAGE", "registry.example.internal/reporter:1"},
-			Reads:  []string{"crictl pull"},
-			ByHand: []Action{{"what the registry answers", Typed("cp-1", "kubectl -n kube-system delete deployment reporter")}},
+			Words:    []string{"IMAGE", "registry.example.internal/reporter:1"},
+			Failures: []Failure{{Command: "crictl pull", Output: "failed to resolve reference"}},
+			ByHand:   []Action{{"what the registry answers", Typed("cp-1", "kubectl -n kube-system delete deployment reporter")}},
 		},
 	},
 	{
