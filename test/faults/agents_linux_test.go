@@ -3,7 +3,6 @@ package faults
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
@@ -19,7 +18,7 @@ func (c *cluster) deleteAgentPod(ctx context.Context, node string) error {
 	return err
 }
 
-// agentFaults are those of the agents themselves, maintenance, and the healthy cluster.
+// agentFaults are those of the agents themselves, and maintenance.
 func (c *cluster) agentFaults(ctx context.Context) []fault {
 	typed := c.typing(ctx)
 	return []fault{
@@ -62,12 +61,6 @@ func (c *cluster) agentFaults(ctx context.Context) []fault {
 			injected: "node-1 is drained for maintenance, and then used again",
 			inject:   typed("cp-1", drainNode),
 			heal:     typed("cp-1", "kubectl uncordon node-1"),
-		},
-		c.usualLife(ctx, *healthy),
-		{
-			name:     "healthy",
-			injected: fmt.Sprintf("nothing, for %.0f minutes", healthy.Minutes()),
-			hold:     *healthy,
 		},
 	}
 }

@@ -41,6 +41,7 @@ func TestFaults(t *testing.T) {
 	need.Target(t, "faults", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "haproxy", "arping")
 	c := startCluster(t)
 	all := slices.Concat(
+		c.withoutFaults(t.Context(), *healthy), // first, because agents report for minutes what a fault has restarted
 		c.etcdFaults(t.Context()),
 		c.controlPlaneFaults(t.Context()),
 		c.nodeFaults(t.Context()),

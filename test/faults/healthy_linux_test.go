@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +10,14 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/text"
 )
+
+// withoutFaults has a cluster in which nothing happens, and one in which operators do their usual work.
+func (c *cluster) withoutFaults(ctx context.Context, duration time.Duration) []fault {
+	idle := fault{name: "healthy", injected: "nothing, for " + text.Duration(duration), hold: duration}
+	return []fault{idle, c.usualLife(ctx, duration)}
+}
 
 // recoveryTimeout is how long the cluster may take to recover from the previous
 // fault. It includes a smoke test, which runs every minute.
@@ -20,11 +28,7 @@ const recoveryTimeout = 3 * time.Minute
 func (c *cluster) awaitHealthy(t *testing.T, f fault) {
 	t.Helper()
 	strict := f.inject == nil
-	timeout := recoveryTimeout
-	if strict {
-		timeout += restartWindow // until the warnings about restarted pods have ended
-	}
-	deadline := time.Now().Add(timeout)
+	deadline := time.Now().Add(recoveryTimeout)
 	for {
 		_, status, err := c.queryStatus(t.Context(), "cp-1")
 		var complaints []string
@@ -41,7 +45,7 @@ func (c *cluster) awaitHealthy(t *testing.T, f fault) {
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("the cluster has not been healthy for %v, so %s is not injected:\n%s",
-				timeout, f.name, strings.Join(complaints, "\n"))
+				recoveryTimeout, f.name, strings.Join(complaints, "\n"))
 		}
 		time.Sleep(time.Second)
 	}

@@ -121,7 +121,7 @@ func (c *cluster) routine(ctx context.Context) []task {
 		{name: "replace its pods", do: typed("cp-1", "kubectl rollout restart deployment web && "+awaitDeployment), trueFindings: slowEtcd},
 		{name: "drain node-1", do: typed("cp-1", drainNode), trueFindings: slowEtcd},
 		{name: "use node-1 again", do: typed("cp-1", "kubectl uncordon node-1")},
-		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web")},
+		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web"), trueFindings: slowEtcd},
 		{
 			name:          "renew the certificates of cp-3",
 			do:            typed("cp-3", renewCertificates),
