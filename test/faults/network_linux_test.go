@@ -91,7 +91,7 @@ func (c *cluster) networkFaults(ctx context.Context) []fault {
 			},
 			by: kubeadm.Operator{
 				Words:    []string{"ADDRESS", node1.Address},
-				Failures: []kubeadm.Failure{kubeadm.StatusOfPartition},
+				Failures: []kubeadm.Failure{kubeadm.CriticalStatus},
 				ByHand: after("find where packets stop", func() error {
 					c.Site.Network.Heal()
 					return nil

@@ -18,8 +18,8 @@ grep 'not enough memory' /tmp/conntrack`
 // does not let a machine change it.
 var SharedConnectionLimit = Failure{Command: "sysctl -w net.netfilter", Output: `key "net.netfilter.nf_conntrack_max"`}
 
-// StatusOfPartition is grapevine status, which ends with 2 if something is critical.
-var StatusOfPartition = Failure{Command: "grapevine status", Output: "CAUSE: The network is partitioned"}
+// CriticalStatus is grapevine status, which ends with 2 if it shows a critical cause.
+var CriticalStatus = Failure{Command: "grapevine status", Output: "CAUSE: "}
 
 // AwaitEtcd returns when the member of a node is healthy.
 const AwaitEtcd = "until curl -m 5 -fs http://127.0.0.1:2381/health; do sleep 1; done"

@@ -130,7 +130,7 @@ var incidents = []incident{
 		},
 		by: Operator{
 			Words:    []string{"ADDRESS", "10.77.0.1"},
-			Failures: []Failure{StatusOfPartition},
+			Failures: []Failure{CriticalStatus},
 			ByHand: []Action{{"find where packets stop", func(_ context.Context, c *Cluster) error {
 				c.Site.Network.Heal()
 				return nil
