@@ -108,6 +108,7 @@ func (c *cluster) nodeFaults(ctx context.Context) []fault {
 			prepare:  func(t *testing.T) { must(t, c.importAgent(ctx, "node-1", "grapevine-skew")) },
 			inject:   func() error { return c.deleteAgentPod(ctx, "node-1") },
 			by: kubeadm.Operator{
+				Failures: []kubeadm.Failure{{Command: "chronyc", Output: "500 Failure"}}, // see startChrony
 				ByHand: slices.Concat(
 					after("If there is none, install one", typed("node-1", startChrony)),
 					after("set the clock", func() error {

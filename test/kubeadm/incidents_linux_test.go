@@ -129,7 +129,7 @@ var incidents = []incident{
 			return nil
 		},
 		by: Operator{
-			Words:    []string{"ADDRESS", "10.77.0.1"},
+			Words:    []string{"ADDRESS", "10.77.0.3"}, // node-2
 			Failures: []Failure{CriticalStatus},
 			ByHand: []Action{{"find where packets stop", func(_ context.Context, c *Cluster) error {
 				c.Site.Network.Heal()
