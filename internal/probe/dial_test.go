@@ -64,11 +64,12 @@ func TestSilentNameServer(t *testing.T) {
 	defer nameServer.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
+	dialer := net.Dialer{Resolver: &net.Resolver{}} // lookups outlast the test, so they must not read net.DefaultResolver
 	usual := net.DefaultResolver
 	defer func() { net.DefaultResolver = usual }()
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		defer cancel() // the request ends while it waits for the response
-		return new(net.Dialer).DialContext(ctx, "udp", nameServer.LocalAddr().String())
+		return dialer.DialContext(ctx, "udp", nameServer.LocalAddr().String())
 	}}
 	if a := Connect(ctx, "api.example.internal:6443", nil); !a.IsUnresolved() || a.Dial != 0 {
 		t.Errorf("%+v", a)
