@@ -59,8 +59,7 @@ func TestResponses(t *testing.T) {
 			_, port, _ := net.SplitHostPort(host)
 			env := checktest.Node(t, map[string]string{
 				"/etc/kubernetes/manifests/kube-apiserver.yaml": "spec: {containers: [{command: [kube-apiserver, --advertise-address=192.0.2.1, --bind-address=127.0.0.1, --secure-port=" + port + "]}]}",
-				"/etc/kubernetes/kubelet.conf": "{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], " +
-					"clusters: [{name: c, cluster: {server: 'https://localhost:" + port + "', insecure-skip-tls-verify: true}}]}",
+				"/etc/kubernetes/kubelet.conf":                  kubeconfigFor("localhost:" + port),
 			})
 			s := Check.Settings().(*settings)
 			s.Timing = check.Every(time.Minute, 40*time.Second)
@@ -83,8 +82,7 @@ func TestResponses(t *testing.T) {
 // is to blame.
 func TestProxy(t *testing.T) {
 	const closed = "127.0.0.1:1"
-	kubeconfig := "{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], " +
-		"clusters: [{name: c, cluster: {server: 'https://" + closed + "', insecure-skip-tls-verify: true}}]}"
+	kubeconfig := kubeconfigFor(closed)
 	for file, want := range map[string]struct {
 		words string
 		form  fault.Form
@@ -110,8 +108,7 @@ func TestWithoutNameServer(t *testing.T) {
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("network is unreachable")
 	}}
-	kubeconfig := "{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], " +
-		"clusters: [{name: c, cluster: {server: 'https://" + host + "', insecure-skip-tls-verify: true}}]}"
+	kubeconfig := kubeconfigFor(host)
 	s := Check.Settings().(*settings)
 	s.Timing = check.Every(time.Minute, 40*time.Second)
 	got := checktest.Start(t, s, checktest.Node(t, map[string]string{"/etc/kubernetes/kubelet.conf": kubeconfig})).Run(t)
@@ -119,4 +116,10 @@ func TestWithoutNameServer(t *testing.T) {
 	if verdict.Form != fault.Unresolved || !slices.Contains(verdict.Blames, fault.Suspect{Fault: fault.Resolver}) {
 		t.Errorf("%+v", verdict)
 	}
+}
+
+// kubeconfigFor returns a kubeconfig without credentials for the API server at host:port.
+func kubeconfigFor(host string) string {
+	return "{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], " +
+		"clusters: [{name: c, cluster: {server: 'https://" + host + "', insecure-skip-tls-verify: true}}]}"
 }
