@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 )
 
 // ErrMoved is returned by Run when the address of this host is not the one that the other nodes know. It
@@ -16,13 +18,11 @@ const addressInterval = 5 * time.Second
 
 // watchAddress returns ErrMoved when the address has changed, or nil when ctx ends.
 func (a *Agent) watchAddress(ctx context.Context) error {
-	ticker := time.NewTicker(addressInterval)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-beat.After(addressInterval):
 			if a.mesh.Moved() {
 				return ErrMoved
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/go-kit/log/level"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -39,7 +40,7 @@ func (a *Agent) publish(ctx context.Context) {
 	a.awaitFirstResults(ctx)
 	loggedError := "" // an error is logged once while it lasts
 	for {
-		due := time.After(a.mesh.Interval())
+		due := beat.After(a.mesh.Interval())
 		err := a.publishOnce()
 		if err == nil {
 			loggedError = ""
@@ -51,7 +52,7 @@ func (a *Agent) publish(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(minPublishInterval):
+		case <-beat.After(minPublishInterval):
 		}
 		select {
 		case <-ctx.Done():

@@ -5,19 +5,19 @@ import (
 	"time"
 
 	"github.com/go-kit/log/level"
+
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 )
 
 const reloadInterval = 10 * time.Second
 
 // reloadCredentials reads changed secrets and certificates until ctx ends.
 func (m *Mesh) reloadCredentials(ctx context.Context) {
-	tick := time.NewTicker(reloadInterval)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-beat.After(reloadInterval):
 			_ = m.Reload() // the error has been logged
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/savedfile"
@@ -60,8 +61,6 @@ func readState(file string) (state savedState, _ error) {
 // saveState writes what the next run needs, whenever that has changed, until ctx
 // ends.
 func (m *Mesh) saveState(ctx context.Context) {
-	tick := time.NewTicker(saveInterval)
-	defer tick.Stop()
 	state := m.savedState
 	isSaved := false
 	for ctx.Err() == nil {
@@ -86,7 +85,7 @@ func (m *Mesh) saveState(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-m.saveSoon:
-		case <-tick.C:
+		case <-beat.After(saveInterval):
 		}
 	}
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 )
 
-// maxStatusAge is how long a diagnosis is given to everybody who asks.
-const maxStatusAge = time.Second
+// maxStatusAge is how long a diagnosis is given to everybody who asks. Whoever asks every second gets a
+// new one each time.
+const maxStatusAge = 900 * time.Millisecond
 
 // Watch diagnoses a living cluster, when it is asked. Its methods may be called
 // from several goroutines.

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 )
 
 const (
@@ -88,12 +89,12 @@ func (h *History) Run(ctx context.Context) {
 			if !status.Time.Before(start) { // an older status may lack the news
 				recordedNews = news
 			}
-			due = start.Add(quietInterval)
+			due = beat.Floor(start.Add(quietInterval))
 		}
 		h.sendQueue(batches)
 		select {
 		case <-ctx.Done():
-		case <-time.After(newsInterval):
+		case <-beat.After(newsInterval):
 		}
 	}
 

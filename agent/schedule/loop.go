@@ -112,11 +112,10 @@ func (l *loop) nextDue(unconfirmed, isFirst bool) time.Time {
 	case isFirst: // so that nodes that were started together do not run their checks together
 		delay = interval/2 + l.schedule.randomPart(interval/2)
 	}
-	due := l.began.Add(delay)
-	// Checks of one node start together, on whole seconds since the schedule was created: each time
-	// that the processor wakes up costs as much as many checks.
-	created := l.schedule.created
-	due = created.Add(due.Sub(created).Truncate(time.Second))
+	// Checks of one node start together, on whole seconds since the schedule began: each time that the
+	// processor wakes up costs as much as many checks.
+	began := l.schedule.began
+	due := began.Add(l.began.Add(delay).Sub(began).Truncate(time.Second))
 	if now := time.Now(); due.Before(now) {
 		return now
 	}

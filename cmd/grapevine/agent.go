@@ -16,6 +16,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent"
 	"github.com/grapevine-mesh/grapevine/agent/checks"
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/logging"
 )
 
@@ -70,6 +71,7 @@ func runAgent(ctx context.Context, cfg agent.Config) (int, error) {
 		if err := a.Listen(); err != nil {
 			return 0, err
 		}
+		beat.Start() // now, because the gossip has just started its own timers
 		saveResources()
 		err = a.Run(ctx)
 		if err == nil {

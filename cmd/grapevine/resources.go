@@ -21,7 +21,7 @@ func saveResources() {
 	_, _ = memlimit.Set(memlimit.WithRatio(heapShare)) // fails where there are no cgroups
 
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50) // memory matters more than processor time here
+		debug.SetGCPercent(35) // memory matters more than processor time here
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(1) // waking a second thread costs more than it gains

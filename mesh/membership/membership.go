@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 )
 
@@ -106,13 +107,11 @@ func (m *Membership) Run(ctx context.Context, remembered []string) {
 	running.Go(func() { m.seekNodes(ctx, remembered) })
 	running.Go(func() { m.receiveEvents(ctx, changed) })
 	defer running.Wait()
-	tick := time.NewTicker(refreshInterval)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-beat.After(refreshInterval):
 		case <-changed:
 			time.Sleep(refreshDelay)
 		}

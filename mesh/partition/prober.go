@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 )
 
@@ -52,8 +53,6 @@ type target struct {
 
 // Run probes nodes and updates the partition until ctx ends.
 func (p *Prober) Run(ctx context.Context) {
-	tick := time.NewTicker(probeInterval)
-	defer tick.Stop()
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	for {
@@ -69,7 +68,7 @@ func (p *Prober) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-beat.After(probeInterval):
 		}
 	}
 }

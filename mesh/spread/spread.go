@@ -22,6 +22,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/mesh/store"
 )
 
@@ -121,23 +122,23 @@ func (s *Spread) Run(ctx context.Context) {
 	case <-time.After(rand.N(flushInterval)):
 	case <-ctx.Done():
 	}
-	flush := time.NewTicker(flushInterval)
-	defer flush.Stop()
-	repair := time.NewTicker(repairInterval)
-	defer repair.Stop()
-	sweep := time.NewTicker(sweepInterval)
-	defer sweep.Stop()
+	flush := beat.After(flushInterval)
+	repair := beat.After(repairInterval)
+	sweep := beat.After(sweepInterval)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-flush.C:
+		case <-flush:
+			flush = beat.After(flushInterval)
 			s.Flush()
-		case <-repair.C:
+		case <-repair:
+			repair = beat.After(repairInterval)
 			if peer := s.choosePeer(); peer != "" {
 				startExchange(peer, message{})
 			}
-		case <-sweep.C:
+		case <-sweep:
+			sweep = beat.After(sweepInterval)
 			s.cfg.Store.Sweep()
 		case r := <-s.requests:
 			startExchange(r.peer, r.message)

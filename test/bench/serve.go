@@ -44,7 +44,7 @@ func serveCommand() *cobra.Command {
 			if o.nodes < 1 || o.interval < 0 {
 				return errors.New("--nodes must be at least 1, and --change-interval at least 0s")
 			}
-			debug.SetGCPercent(50) // as grapevine agent does
+			debug.SetGCPercent(35) // as grapevine agent does
 			runtime.GOMAXPROCS(1)  // the same
 			return o.serve(ctx, stdout, stderr)
 		}),
