@@ -27,6 +27,7 @@ var every10s = check.Timing{Interval: 10 * time.Second, Timeout: 5 * time.Second
 type fakeCheck struct {
 	check.Timing
 	run        func(ctx context.Context, n int, r *check.Report) error
+	glance     check.Glance
 	mu         sync.Mutex    // guards startErr
 	startErr   error         // returned by Start
 	startTakes time.Duration // until Start returns
@@ -39,6 +40,7 @@ type fakeCheck struct {
 
 func (f *fakeCheck) Start(env *check.Env) (check.Run, error) {
 	time.Sleep(f.startTakes)
+	env.Glance = f.glance
 	env.Cleanup(func() {
 		f.closed++
 		if f.runningRuns != 0 {

@@ -31,6 +31,7 @@ type loop struct {
 	env      check.Env // of the last start
 	runCheck check.Run // nil: the check has not been started
 	began    time.Time // when the last run or start began
+	glances  glances
 }
 
 // newLoopLocked returns a loop with a copy of the job: that of the record changes when settings do.
@@ -49,7 +50,7 @@ func (l *loop) run(ctx context.Context) {
 	interval := l.job.Configured.Schedule().Interval
 	due := time.Now().Add(l.schedule.randomPart(min(interval, maxFirstDelay)))
 	for isFirst := true; ; isFirst = false {
-		due = l.record.waitUntilDue(ctx, due, l.began.Add(interval/3))
+		due = l.waitUntilDue(ctx, due)
 		if ctx.Err() != nil { // the run may be due at the same moment
 			return
 		}
@@ -61,6 +62,7 @@ func (l *loop) run(ctx context.Context) {
 			}
 		}
 		unconfirmed := l.runOnce(ctx, l.began.Sub(due))
+		l.glances.isConfirming = l.glances.isConfirming && unconfirmed
 		due = l.nextDue(unconfirmed, isFirst)
 	}
 }
@@ -107,6 +109,8 @@ func (l *loop) nextDue(unconfirmed, isFirst bool) time.Time {
 	interval := l.job.Configured.Schedule().Interval
 	delay := interval
 	switch {
+	case l.glances.isConfirming:
+		delay = min(interval/3, check.GlanceInterval)
 	case unconfirmed:
 		delay = max(interval/3, time.Second)
 	case isFirst: // so that nodes that were started together do not run their checks together
@@ -128,15 +132,20 @@ func (s *Schedule) randomPart(d time.Duration) time.Duration {
 }
 
 // waitUntilDue waits until a run is due, and returns when that was. If a run is requested, it is due
-// at once, but not before earliest.
-func (rec *record) waitUntilDue(ctx context.Context, due, earliest time.Time) time.Time {
+// at once, but not before a third of the interval has passed.
+func (l *loop) waitUntilDue(ctx context.Context, due time.Time) time.Time {
+	earliest := l.began.Add(l.job.Configured.Schedule().Interval / 3)
 	for {
 		select {
 		case <-ctx.Done():
 			return due
 		case <-time.After(time.Until(due)):
 			return due
-		case <-rec.runRequested:
+		case <-l.nextGlance(due):
+			if l.glance(ctx) {
+				return time.Now()
+			}
+		case <-l.record.runRequested:
 			if now := time.Now(); earliest.Before(now) {
 				earliest = now
 			}

@@ -79,8 +79,18 @@ type Env struct {
 	Now     func() time.Time // the clock of the node; nil: that of the kernel
 	Mesh    Mesh             // nil without an agent
 
+	// Glance may be set by Start, if the check runs seldom. It is never called during a run.
+	Glance Glance
+
 	cleanup []func()
 }
+
+// Glance asks a question that is much cheaper than a run. The agent calls it every GlanceInterval, and
+// runs the check at once when the answer changes. After an error the last answer still holds.
+type Glance func(context.Context) (looksBad bool, err error)
+
+// GlanceInterval is the time between two calls of a Glance.
+const GlanceInterval = 10 * time.Second
 
 // Mesh is what a check may ask the mesh.
 type Mesh interface {
