@@ -36,6 +36,17 @@ func (s *fakeSystemd) ListUnitsFiltered(states []string) ([]unit, *dbus.Error) {
 	return s.failed, nil
 }
 
+// serveUnits puts a systemd with these broken units on a bus.
+func serveUnits(t *testing.T, bus *dbus.Conn, failed []unit) {
+	t.Helper()
+	if err := bus.Export(&fakeSystemd{failed}, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := bus.RequestName("org.freedesktop.systemd1", 0); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func failedUnits(load string, names ...string) (units []unit) {
 	for _, name := range names {
 		units = append(units, unit{Name: name, Load: load, Active: "failed", Path: "/unit", JobPath: "/"})
@@ -65,15 +76,39 @@ func TestFailedUnits(t *testing.T) {
 		"was uninstalled":  {failedUnits("not-found", "kubelet.service"), health.OK, ""},
 		"needed, and more": {failedUnits("loaded", "kubelet.service", "a.service", "containerd.service"), health.Critical, "node test has failed services: containerd.service, kubelet.service"},
 	} {
-		if err := bus.Conn.Export(&fakeSystemd{c.failed}, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := bus.Conn.RequestName("org.freedesktop.systemd1", 0); err != nil {
-			t.Fatal(err)
-		}
+		serveUnits(t, bus.Conn, c.failed)
 		t.Run(name, func(t *testing.T) {
 			checktest.Start(t, Check.Settings(), newNodeWithBus(t, bus.Socket)).Run(t).Expect("failed units", c.status, c.words)
 		})
+	}
+}
+
+func TestGlance(t *testing.T) {
+	bus := real.NeedBus(t)
+	env := newNodeWithBus(t, bus.Socket)
+	checktest.Start(t, Check.Settings(), env)
+	directory := env.Files.Path(unitsDirectory)
+	if err := os.Mkdir(directory, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		name     string
+		failed   string
+		changed  int64 // time of the directory
+		looksBad bool
+	}{
+		{"a service that is not needed fails", "motd-news.service", 1, false},
+		{"the kubelet fails", "kubelet.service", 2, true},
+		{"systemd is not asked while no unit starts or ends", "motd-news.service", 2, true},
+		{"the kubelet starts", "motd-news.service", 3, false},
+	} {
+		serveUnits(t, bus.Conn, failedUnits("loaded", step.failed))
+		if err := os.Chtimes(directory, time.Time{}, time.Unix(step.changed, 0)); err != nil {
+			t.Fatal(err)
+		}
+		if looksBad, err := env.Glance(t.Context()); err != nil || looksBad != step.looksBad {
+			t.Errorf("%s: got %v, %v", step.name, looksBad, err)
+		}
 	}
 }
 
