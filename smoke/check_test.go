@@ -11,15 +11,19 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
+func nodeNamed(name string) *check.Env {
+	env := checktest.Env()
+	env.Node = name
+	return env
+}
+
 // startCheck starts the check as the agent of a node does.
-func startCheck(t *testing.T, node, kubeconfig string, edit func(*settings)) *checktest.Checker {
+func startCheck(t *testing.T, env *check.Env, kubeconfig string, edit func(*settings)) *checktest.Checker {
 	t.Helper()
 	s := Check.Settings().(*settings)
 	s.Enabled = true
 	s.Kubeconfig = kubeconfig
 	edit(s)
-	env := checktest.Env()
-	env.Node = node
 	run, err := s.Start(env)
 	must(t, err)
 	t.Cleanup(env.Close)
@@ -30,8 +34,8 @@ func TestOneNodeMakesTheRuns(t *testing.T) {
 	cluster := newFakeCluster("n1", "n2")
 	kubeconfig := serveFakeAPI(t, cluster)
 	allowSlowServer := func(s *settings) { s.MaxLatency = time.Minute }
-	a := startCheck(t, "a", kubeconfig, allowSlowServer)
-	b := startCheck(t, "b", kubeconfig, allowSlowServer)
+	a := startCheck(t, nodeNamed("a"), kubeconfig, allowSlowServer)
+	b := startCheck(t, nodeNamed("b"), kubeconfig, allowSlowServer)
 
 	got := a.Run(t)
 	got.Expect("runs", health.OK, "this node makes the runs; the last one was on n")
@@ -48,7 +52,7 @@ func TestOneNodeMakesTheRuns(t *testing.T) {
 }
 
 func TestSlowAPIServer(t *testing.T) {
-	a := startCheck(t, "a", serveFakeAPI(t, newFakeCluster("n1", "n2")), func(s *settings) { s.MaxLatency = 0 })
+	a := startCheck(t, nodeNamed("a"), serveFakeAPI(t, newFakeCluster("n1", "n2")), func(s *settings) { s.MaxLatency = 0 })
 	a.Run(t).Expect("runs", health.Unknown, "smoke tests wait for the API server: it took ")
 }
 
