@@ -34,6 +34,7 @@ const (
 // last answered (zero: never), and err is why it does not answer now.
 func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.Time, err error) {
 	all := r.About("system pods", "system pods of node "+c.nodeName)
+	restarts := c.restartRule(r.Now(), err)
 	err = cmp.Or(err, errors.New("the watch is silent"))
 	if answered.IsZero() {
 		all.Unknown("are not known: %v", err).Blames(fault.APIServer)
@@ -51,7 +52,7 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 		if pod.Status.Phase == "" {
 			continue // not a system pod: see trimPod
 		}
-		state, problem := judgePod(r.Now(), pod, c.Thresholds)
+		state, problem := judgePod(r.Now(), pod, c.Thresholds.NotReady, restarts)
 		count[state]++
 		if problem != nil && count[bad] <= maxListed {
 			badPod.Set(r, 1, pod.Namespace, pod.Name, problem.reason)

@@ -1,0 +1,72 @@
+package pods
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/text"
+)
+
+// restartWindow is how far back restarts count.
+const restartWindow = 10 * time.Minute
+
+// outageAftermath is how long after an outage of the API server a container may still exit because of it.
+const outageAftermath = 30 * time.Second
+
+// restartRule says which restarts are a problem.
+type restartRule struct {
+	limit check.Count
+	// excusedUntil is the end of the last outage of the API server, with its aftermath. Schedulers and
+	// controllers exit on purpose when they cannot renew their lease. That is no problem of their own
+	// once they are ready again.
+	excusedUntil time.Time
+}
+
+// restartRule returns the rule for this run. err is why the API server does not answer now.
+func (c *checker) restartRule(now time.Time, err error) restartRule {
+	rule := restartRule{limit: c.Thresholds.Restarts}
+	if err != nil {
+		c.outageEnd = now
+	} else if !c.outageEnd.IsZero() {
+		rule.excusedUntil = c.outageEnd.Add(outageAftermath)
+	}
+	return rule
+}
+
+// findProblem reports a container that has restarted too often, even if it has run again for a moment.
+func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container corev1.ContainerStatus) *problem {
+	end := container.LastTerminationState.Terminated
+	if current := container.State.Terminated; current != nil && current.ExitCode != 0 {
+		end = current
+	}
+	if end == nil || now.Sub(end.FinishedAt.Time) > restartWindow || hasRecovered(now, container) {
+		return nil
+	}
+	if container.Ready && end.FinishedAt.Time.Before(rule.excusedUntil) {
+		return nil
+	}
+	// The API has only the total: estimate the restarts within the window from the average.
+	age := max(now.Sub(pod.CreationTimestamp.Time), restartWindow)
+	recent := max(1, float64(container.RestartCount)*restartWindow.Seconds()/age.Seconds())
+	if rule.limit.Warning == 0 || recent < rule.limit.Warning {
+		return nil
+	}
+	return &problem{"Restarts", func(s *check.Subject) {
+		s.Limit(recent, rule.limit, "restarts: container %[2]s, %[3]d times, last %[4]s ago%[5]s",
+			container.Name, container.RestartCount, text.Duration(now.Sub(end.FinishedAt.Time)), describeLastExit(container)).Is(fault.Crashes)
+	}}
+}
+
+// hasRecovered reports whether a container runs for so long that the reason of its last exit is probably gone.
+func hasRecovered(now time.Time, container corev1.ContainerStatus) bool {
+	current := container.State.Running
+	last := container.LastTerminationState.Terminated
+	if current == nil || last == nil || last.StartedAt.IsZero() {
+		return false
+	}
+	lastRun := last.FinishedAt.Sub(last.StartedAt.Time)
+	return now.Sub(current.StartedAt.Time) > max(30*time.Second, 2*lastRun)
+}

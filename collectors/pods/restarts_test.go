@@ -1,0 +1,38 @@
+package pods
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestRestartsDuringAnOutage(t *testing.T) {
+	refused := errors.New("connection refused")
+	outageEnd := now.Add(-time.Minute)
+	for name, test := range map[string]struct {
+		errBefore  error // of the run at outageEnd
+		errNow     error
+		exited     time.Duration // after outageEnd
+		isReady    bool
+		isReported bool
+	}{
+		"exited during the outage": {errBefore: refused, exited: -time.Minute, isReady: true},
+		"exited just after it":     {errBefore: refused, exited: outageAftermath - time.Second, isReady: true},
+		"exited again later":       {errBefore: refused, exited: outageAftermath, isReady: true, isReported: true},
+		"is not ready again":       {errBefore: refused, exited: -time.Minute, isReported: true},
+		"the outage is not over":   {errBefore: refused, errNow: refused, exited: -time.Minute, isReady: true, isReported: true},
+		"there has been no outage": {exited: -time.Minute, isReady: true, isReported: true},
+	} {
+		container := restartedContainer(3, ago(now.Sub(outageEnd)-test.exited))
+		container.Ready = test.isReady
+		pod := newPod(ago(10*time.Minute), corev1.ConditionTrue, container)
+		c := &checker{settings: *Check.Settings().(*settings)}
+		c.restartRule(outageEnd, test.errBefore)
+		found := c.restartRule(now, test.errNow).findProblem(now, pod, container)
+		if (found != nil) != test.isReported {
+			t.Errorf("%s: found %+v", name, found)
+		}
+	}
+}
