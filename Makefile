@@ -94,7 +94,7 @@ test-programs:
 
 # It renews the rows of docs/faults.md. OUT gets a directory of recordings for each fault: go run ./agent/diagnosis/evaluate bin/faults/*
 .PHONY: test-faults
-test-faults: kubeadm-programs $(BIN)/prometheus $(BIN)/chronyd ## Inject faults into a cluster of kubeadm, 100 minutes (ONLY=disk OUT=dir HEALTHY=30m)
+test-faults: kubeadm-programs k3s-programs $(BIN)/prometheus $(BIN)/chronyd ## Inject faults into a cluster of kubeadm, 100 minutes (ONLY=disk OUT=dir HEALTHY=30m)
 	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -overlay test/faults/testdata/overlay.json -o $(BIN)/grapevine-skew ./cmd/grapevine
 	GRAPEVINE_TEST=faults $(GO) test -count=1 -v -timeout 3h -run '^TestFaults$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m)
@@ -114,9 +114,12 @@ test-release: build $(BIN)/nfpm $(BIN)/cyclonedx-gomod $(BIN)/etcd $(BIN)/etcdct
 	GRAPEVINE_TEST=release $(GO) test -count=1 -v -timeout 1h -run '^TestRelease$$/($(ONLY))' ./test/kubeadm
 
 .PHONY: test-k3s
-test-k3s: build $(BIN)/etcd $(BIN)/kine $(BIN)/crictl $(BIN)/coredns $(addprefix $(BIN)/,$(kube)) packages ## Run clusters that are shaped like those of k3s (ONLY=healthy HEALTHY=30m)
-	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -o $(BIN)/k3s ./test/k3s/k3s
+test-k3s: k3s-programs ## Run clusters that are shaped like those of k3s (ONLY=healthy HEALTHY=30m)
 	GRAPEVINE_TEST=k3s $(GO) test -count=1 -v -timeout 2h -run '^TestK3s$$/($(ONLY))' ./test/k3s -args -healthy=$(or $(HEALTHY),1m)
+
+.PHONY: k3s-programs
+k3s-programs: build $(BIN)/etcd $(BIN)/kine $(BIN)/crictl $(BIN)/coredns $(addprefix $(BIN)/,$(kube)) packages
+	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -o $(BIN)/k3s ./test/k3s/k3s
 
 .PHONY: simulate
 simulate: ## Run whole clusters in virtual time: small ones with random faults, and a large one (SEED=N NODES=300)

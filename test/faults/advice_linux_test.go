@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 )
@@ -16,11 +17,11 @@ func after(text string, do func() error) []kubeadm.Action {
 
 // end ends a fault. If it has a cause, an operator follows the advice.
 func (c *cluster) end(t *testing.T, f fault) error {
-	if len(f.cause) == 0 {
-		if f.heal == nil {
-			return nil
-		}
+	if f.heal != nil {
 		return f.heal()
+	}
+	if len(f.cause) == 0 {
+		return nil
 	}
 	err := c.followAdvice(t, f.by)
 	if err != nil { // the fault must not disturb the next ones
@@ -31,13 +32,22 @@ func (c *cluster) end(t *testing.T, f fault) error {
 }
 
 func (c *cluster) followAdvice(t *testing.T, o kubeadm.Operator) error {
-	_, status, err := c.queryStatus(t.Context(), observer)
+	cause, err := c.firstCause(t.Context())
 	if err != nil {
 		return err
 	}
-	if len(status.Causes) == 0 {
-		return errors.New("there is no advice, because no cause is known")
+	return c.FollowAdvice(t.Context(), cause.Next, o, t.Logf)
+}
+
+// firstCause returns what an operator reads first, and logs the whole status.
+func (c *cluster) firstCause(ctx context.Context) (*diagnosis.Cause, error) {
+	_, status, err := c.queryStatus(ctx, c.observer)
+	if err != nil {
+		return nil, err
 	}
-	t.Log(status.Text())
-	return c.FollowAdvice(t.Context(), status.Causes[0].Next, o, t.Logf)
+	if len(status.Causes) == 0 {
+		return nil, errors.New("there is no advice, because no cause is known")
+	}
+	c.logf("%s", status.Text())
+	return &status.Causes[0], nil
 }

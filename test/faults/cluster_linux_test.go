@@ -14,9 +14,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
-// observer is the node that Prometheus scrapes. Few faults affect it.
-const observer = "node-3"
-
 // agentURL is the address of the agent on its own node.
 const agentURL = "http://127.0.0.1:9797"
 
@@ -31,7 +28,10 @@ type cluster struct {
 	etcdDisk   *real.SlowDisk // of cp-1
 	fileServer *real.SlowDisk // of node-2, as a server of files would have it
 	logf       func(format string, args ...any)
-	clients    map[string]*http.Client // by node; they connect from there
+
+	clients  map[string]*http.Client // by node; they connect from there
+	first    string                  // the first node with a control plane
+	observer string                  // the node that Prometheus scrapes. Few faults affect it
 }
 
 // startCluster starts disks in memory, so that they are only as slow as a fault makes them, and then the cluster.
@@ -39,7 +39,7 @@ func startCluster(t *testing.T) *cluster {
 	memory, err := os.MkdirTemp("/dev/shm", "grapevine-faults-") //nolint:usetesting // t.TempDir is on a disk
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(memory)) })
-	c := &cluster{logf: t.Logf, clients: map[string]*http.Client{}}
+	c := &cluster{logf: t.Logf}
 	c.etcdDisk = startSlowDisk(t, memory)
 	c.fileServer = startSlowDisk(t, memory)
 	disks := map[string]map[string]string{
@@ -51,14 +51,22 @@ func startCluster(t *testing.T) *cluster {
 	c.Cluster = kubeadm.NeedCluster(t, kubeadm.Options{
 		ControlPlanes: 3, Workers: 3, Programs: []string{"grapevine-skew", "chronyd", "chronyc"}, Disks: disks,
 	})
-	for _, n := range c.Nodes {
-		transport := &http.Transport{DialContext: n.Host.Dial, DisableKeepAlives: true} // faults may break connections
-		c.clients[n.Name] = &http.Client{Transport: transport}
-	}
+	c.watch(c.Nodes, "node-3")
 	must(t, c.startDocker(t.Context()))
 	must(t, c.InstallGrapevine(t.Context(), values))
 	machine.AwaitHealthy(t, c.Nodes)
 	return c
+}
+
+// watch selects the nodes whose answers are recorded.
+func (c *cluster) watch(nodes []*machine.Machine, observer string) {
+	c.first = nodes[0].Name
+	c.observer = observer
+	c.clients = map[string]*http.Client{}
+	for _, n := range nodes {
+		transport := &http.Transport{DialContext: n.Host.Dial, DisableKeepAlives: true} // faults may break connections
+		c.clients[n.Name] = &http.Client{Transport: transport}
+	}
 }
 
 func startSlowDisk(t *testing.T, dir string) *real.SlowDisk {

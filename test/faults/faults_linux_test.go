@@ -33,8 +33,8 @@ type fault struct {
 	prepare func(*testing.T) // runs before the recording; nil: nothing
 	hold    time.Duration    // until the fault is ended; 0: 50 s
 	inject  func() error     // nil: the cluster is only watched, and no result may change
-	heal    func() error     // ends a change that has no cause; nil: it ends by itself
-	by      kubeadm.Operator // ends a fault that has a cause, by doing what the status advises
+	heal    func() error     // ends it; nil: an operator ends a fault that has a cause, and others end by themselves
+	by      kubeadm.Operator // that operator, who does what the status advises
 }
 
 func TestFaults(t *testing.T) {
@@ -48,6 +48,7 @@ func TestFaults(t *testing.T) {
 		c.networkFaults(t.Context()),
 		c.machineFaults(t.Context()),
 		c.agentFaults(t.Context()),
+		c.k3sFaults(t.Context()), // last, because it switches off the cluster of kubeadm
 	)
 	for _, f := range all {
 		complaint := ""

@@ -43,12 +43,12 @@ type sample struct {
 
 // record injects a fault and ends it. Meanwhile, it records the answers of all agents, until
 // they are clear or clearTimeout has passed. dir gets truth.json, which describes the fault,
-// tNN.json, the answer of cp-1 after NN seconds, and from-NODE/ with the answers of the others.
+// tNN.json, the answer of the first node after NN seconds, and from-NODE/ with the answers of the others.
 func (c *cluster) record(t *testing.T, dir string, f fault) result {
 	must(t, os.RemoveAll(dir))
 	must(t, os.MkdirAll(dir, 0o755))
 	inbox := c.startAlerting(t)
-	_, before, err := c.queryStatus(t.Context(), "cp-1")
+	_, before, err := c.queryStatus(t.Context(), c.first)
 	must(t, err)
 
 	t.Log(f.injected)
@@ -58,7 +58,7 @@ func (c *cluster) record(t *testing.T, dir string, f fault) result {
 	var polling sync.WaitGroup
 	for node := range c.clients {
 		nodeDir := dir
-		if node != "cp-1" {
+		if node != c.first {
 			nodeDir = filepath.Join(dir, "from-"+node)
 			must(t, os.Mkdir(nodeDir, 0o755))
 		}
@@ -92,13 +92,13 @@ func (c *cluster) record(t *testing.T, dir string, f fault) result {
 	return r
 }
 
-// startAlerting starts a Prometheus that scrapes observer, and an Alertmanager.
+// startAlerting starts a Prometheus that scrapes the observer, and an Alertmanager.
 func (c *cluster) startAlerting(t *testing.T) *real.Inbox {
 	inbox := real.NeedInbox(t)
 	// Alertmanager need not wait for further alerts of the same cause.
 	config := strings.Replace(inbox.Config, "group_wait: 30s", "group_wait: 1s", 1)
 	alertmanagerURL := real.NeedAlertmanager(t, config)
-	real.NeedPrometheus(t, real.ScrapeConfig(t, c.forward(t, observer), alertmanagerURL))
+	real.NeedPrometheus(t, real.ScrapeConfig(t, c.forward(t, c.observer), alertmanagerURL))
 	return inbox
 }
 

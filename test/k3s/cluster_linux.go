@@ -44,6 +44,15 @@ type Cluster struct {
 	token   string
 }
 
+// Machines returns those of all nodes; the server is the first.
+func (c *Cluster) Machines() []*machine.Machine {
+	var machines []*machine.Machine
+	for _, n := range c.Nodes {
+		machines = append(machines, n.Machine)
+	}
+	return machines
+}
+
 // Options say how the server of a cluster is configured.
 type Options struct {
 	Workers int

@@ -29,7 +29,7 @@ func TestK3s(t *testing.T) {
 		if err := c.InstallGrapevine(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		machine.AwaitHealthy(t, c.machines())
+		machine.AwaitHealthy(t, c.Machines())
 	}
 	server, worker := withSQLite.Nodes[0], withSQLite.Nodes[1]
 	single := withEtcd.Nodes[0]
@@ -42,14 +42,6 @@ func TestK3s(t *testing.T) {
 	t.Run("worker stopped", func(t *testing.T) { withSQLite.testStop(t, worker, server, "kubelet") })
 	t.Run("server stopped", func(t *testing.T) { withSQLite.testStop(t, server, worker, "apiserver") })
 	t.Run("server with etcd stopped", func(t *testing.T) { withEtcd.testStop(t, single, single, "etcd") })
-}
-
-func (c *Cluster) machines() []*machine.Machine {
-	var machines []*machine.Machine
-	for _, n := range c.Nodes {
-		machines = append(machines, n.Machine)
-	}
-	return machines
 }
 
 // neverOn are the checks that have nothing to do here: nobody has configured them, or the machines have no Docker and
@@ -89,7 +81,7 @@ func (c *Cluster) testStop(t *testing.T, stopped, observer *Node, cause string) 
 	if _, err := stopped.Type(t.Context(), start); err != nil {
 		t.Fatal(err)
 	}
-	machine.AwaitHealthy(t, c.machines())
+	machine.AwaitHealthy(t, c.Machines())
 }
 
 func hasEffect(g *diagnosis.Group, id string) bool {
