@@ -51,7 +51,7 @@ type Renderer struct {
 func New(reg prometheus.Registerer) *Renderer {
 	r := &Renderer{dropped: promauto.With(reg).NewGaugeVec(prometheus.GaugeOpts{
 		Name: "grapevine_exposition_dropped_families",
-		Help: "Metric families of nodes that were left out of the last cluster-wide rendering, by reason: " +
+		Help: "Metric families of nodes that were left out of the last response for the whole cluster, by reason: " +
 			"type_conflict (most nodes give the name another type) or malformed.",
 	}, []string{"reason"})}
 	r.dropped.WithLabelValues("type_conflict")

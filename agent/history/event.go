@@ -21,10 +21,10 @@ const (
 // Event is the time during which a cause, a result or a node had one status.
 type Event struct {
 	diagnosis.Span           // as this node learned of it
-	Since          time.Time `json:"since,omitzero"`      // when the problem began, if that was earlier
+	Since          time.Time `json:"since,omitzero"`      // when the problem began, if that was before this event
 	Kind           string    `json:"kind"`                // cause, result or silent
 	ID             string    `json:"id,omitempty"`        // of a cause
-	Nodes          []string  `json:"nodes"`               // that report it; of a silent node, its name
+	Nodes          []string  `json:"nodes"`               // the nodes that report it, or the node that is silent
 	AllNodes       int       `json:"all_nodes,omitempty"` // how many report it, if that is more than Nodes can have
 	Check          string    `json:"check,omitempty"`     // the name of the check that found it
 	Subject        string    `json:"subject,omitempty"`   // what the check looks at, such as a disk

@@ -29,7 +29,7 @@ to all checks:
 | ` + "`failure_threshold`" + ` | how many runs in a row must see a worse status before it is shown |
 | ` + "`success_threshold`" + ` | the same for a better status |
 
-A threshold of 0 turns that level off. The *subject* is the label that tells the results of a check apart.
+A limit of 0 for ` + "`warning` or `critical`" + ` turns that level off. The *subject* is the label that tells the results of a check apart.
 `)
 	for _, c := range checks.All {
 		settings := c.Settings()

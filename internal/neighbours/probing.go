@@ -14,8 +14,8 @@ import (
 // Probing has the settings that all checks share that probe neighbours. They embed it.
 type Probing struct {
 	Neighbours    int           `yaml:"neighbours"`     // how many other nodes each node probes
-	Packets       int           `yaml:"packets"`        // sent to each
-	AnswerTimeout time.Duration `yaml:"answer_timeout"` // after the last packet
+	Packets       int           `yaml:"packets"`        // how many packets a run sends to each of them
+	AnswerTimeout time.Duration `yaml:"answer_timeout"` // how long to wait for responses after the last packet
 }
 
 // TrainInterval is the pause between two trains of packets. It is so long that one full queue on the path

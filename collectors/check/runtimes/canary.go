@@ -20,9 +20,9 @@ type Canary struct {
 	// Mode is "auto": run a test container if its image is on the node; "always": load a missing image
 	// into Docker, and report unknown if it is missing in a CRI runtime; or "never".
 	Mode     string        `yaml:"mode"`
-	Interval time.Duration `yaml:"interval"` // from one to the next
+	Interval time.Duration `yaml:"interval"` // from one test container to the next
 	Image    string        `yaml:"image"`    // with its tag
-	Command  []string      `yaml:"command"`  // has to end with exit code 0
+	Command  []string      `yaml:"command"`  // what the test container runs; it has to exit with code 0
 }
 
 // Validate returns an error for the first value that is not possible.

@@ -22,8 +22,8 @@ type Settings struct {
 
 // Thresholds are compared with what one run measures.
 type Thresholds struct {
-	Latency check.Latency `yaml:"latency"` // of a status request; crictl gives up after 2 s
-	Canary  check.Latency `yaml:"canary"`  // to create, run and remove it; Kubernetes' objective for starting a whole pod is 5 s
+	Latency check.Latency `yaml:"latency"` // how long a status request may take; crictl gives up after 2 s
+	Canary  check.Latency `yaml:"canary"`  // how long the test container may take; Kubernetes' objective for starting a whole pod is 5 s
 }
 
 // Defaults returns settings with which a runtime that hangs is reported within 14 s: the first run
