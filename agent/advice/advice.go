@@ -146,6 +146,8 @@ func (w *writer) where(p place, node *Node) string {
 			return nodes + ", one after the other: "
 		}
 		return "On " + node.Name + ": "
+	case onOneNode:
+		return "On " + node.Name + ": "
 	case kubectl:
 		if command := node.commandFor("kubectl"); command != "kubectl" {
 			return "With kubectl, on a server " + command + ": "

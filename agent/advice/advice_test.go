@@ -147,6 +147,15 @@ func TestStepsFitTheNode(t *testing.T) {
 	}
 }
 
+// The database is compacted for all members at once: on the second one, the command would fail.
+func TestStepsForTheWholeClusterAreDoneOnce(t *testing.T) {
+	steps, _ := For(&Cause{Fault: fault.Etcd, Form: fault.QuotaUsed, Nodes: []string{"n1", "n2", "n3"}, Node: Node{Name: "n1"}})
+	isElsewhere := func(s Step) bool { return !strings.HasPrefix(s.Text, "On n1: ") }
+	if len(steps) != 3 || slices.ContainsFunc(steps, isElsewhere) {
+		t.Errorf("the steps are %q", steps)
+	}
+}
+
 // What a check has found as a name cannot become a command of its own.
 func TestQuote(t *testing.T) {
 	for name, want := range map[string]string{"a;b": "'a;b'", "it's": `'it'\''s'`, "--x": "x", "[::1]:6443": "'[::1]:6443'", "node-1": "node-1"} {

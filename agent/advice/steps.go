@@ -8,6 +8,7 @@ type place int
 const (
 	anywhere   place = iota // the text says where
 	onNode                  // the node that has the fault
+	onOneNode               // one of the nodes that have the fault, because the command acts on the whole cluster
 	onServer                // a node of the control plane
 	kubectl                 // where kubectl works
 	onNeighbor              // another node than the one that has the fault
@@ -206,9 +207,9 @@ var remedies = map[fault.Name]remedy{
 				{anywhere, "Wait a minute: it is being defragmented. Do not restart it", ""},
 			},
 			fault.QuotaUsed: {
-				{onNode, "Remove old versions of objects", "{etcdctl} compaction $({etcdctl} endpoint status -w fields | awk '/Revision/ {print $3; exit}')"},
-				{onNode, "Make the database smaller. Each member stops for a moment", "{etcdctl} defrag --cluster --command-timeout=5m"},
-				{onNode, "Allow writes again", "{etcdctl} alarm disarm"},
+				{onOneNode, "Remove old versions of objects", "{etcdctl} compaction $({etcdctl} endpoint status -w fields | awk '/Revision/ {print $3; exit}')"},
+				{onOneNode, "Make the database smaller. Each member stops for a moment", "{etcdctl} defrag --cluster --command-timeout=5m"},
+				{onOneNode, "Allow writes again", "{etcdctl} alarm disarm"},
 			},
 		},
 		avoid: "Do not restart a member that still answers: etcd needs more than half of them.",
