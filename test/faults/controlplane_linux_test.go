@@ -103,7 +103,7 @@ mv ca.new ca.crt`),
 			name:     "resolver-slow",
 			injected: "the name server for outside names takes 3 s for each response",
 			cause:    outsideNames,
-			inject:   func() error { return c.breakNameServer(netsim.Link{Delay: 3 * time.Second}) },
+			inject:   func() error { return c.breakNameServer(netsim.Link{Delay: 3 * time.Second, Slows: netsim.UDPTo(53)}) },
 			by:       repairsNameServer,
 		},
 	}
@@ -147,7 +147,8 @@ func editCorefile(word, replacement string) string {
 kubectl -n kube-system delete pod --selector=k8s-app=kube-dns --wait=false`
 }
 
-// breakNameServer changes what happens to packets from the nodes to the gateway.
+// breakNameServer changes what happens to packets from the nodes to the gateway. The balancer is there, too, so link has
+// to select those for the name server.
 func (c *cluster) breakNameServer(link netsim.Link) error {
 	gateway := len(c.Nodes) + 1
 	for i := range c.Nodes {

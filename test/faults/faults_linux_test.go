@@ -52,8 +52,11 @@ func TestFaults(t *testing.T) {
 	)
 	for _, f := range all {
 		complaint := ""
+		isBroken := false
 		t.Run(f.name, func(t *testing.T) {
+			isBroken = true // stays if awaitHealthy ends the test
 			c.awaitHealthy(t, f)
+			isBroken = false
 			if f.prepare != nil {
 				f.prepare(t)
 			}
@@ -64,6 +67,9 @@ func TestFaults(t *testing.T) {
 		if complaint != "" {
 			// An error in the subtest would print the log of its Prometheus.
 			t.Errorf("%s: %s", f.name, complaint)
+		}
+		if isBroken {
+			t.Fatal("the remaining faults are not injected either")
 		}
 	}
 }

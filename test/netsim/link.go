@@ -9,6 +9,7 @@ import (
 // Link passes all of them at once.
 type Link struct {
 	Delay time.Duration
+	Slows func(frame []byte) bool // selects the frames that are delayed; nil: all
 	Loss  float64                 // ratio of frames that are lost at random, up to 1
 	MTU   int                     // larger packets are lost, and nobody reports it; 0: no limit
 	Cut   bool                    // all frames are lost
@@ -28,7 +29,15 @@ func (l *Link) loses(frame []byte, random float64) bool {
 	return random < l.Loss
 }
 
-// UDPTo returns a Link.Drop that selects UDP datagrams over IPv4 to a port.
+// delays returns how long a frame is delayed.
+func (l *Link) delays(frame []byte) time.Duration {
+	if l.Slows != nil && !l.Slows(frame) {
+		return 0
+	}
+	return l.Delay
+}
+
+// UDPTo returns a Link.Drop or Link.Slows that selects UDP datagrams over IPv4 to a port.
 func UDPTo(port uint16) func(frame []byte) bool {
 	return func(frame []byte) bool { return isIPv4To(frame, protocolUDP, port) }
 }

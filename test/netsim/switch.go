@@ -119,7 +119,7 @@ func (s *Switch) send(from, to int, frame []byte) {
 	s.mu.Lock()
 	link := &s.links[from][to]
 	lost := link.loses(frame, s.random.Float64())
-	delay := link.Delay
+	delay := link.delays(frame)
 	s.mu.Unlock()
 	if lost {
 		return
