@@ -43,6 +43,7 @@ type Agent struct {
 	lock *os.File // on the storage path, until Run ends; nil if that cannot be used
 
 	shared     *prometheus.Registry // metrics that all nodes store
+	forAgents  *prometheus.Registry // what all nodes store, but do not export
 	local      *prometheus.Registry // metrics that only this node has
 	ownMetrics prometheus.Gatherers // all metrics of this node, as on /metrics/local
 
@@ -97,10 +98,11 @@ func New(cfg Config) (*Agent, error) {
 	}
 
 	a := &Agent{
-		cfg:    cfg,
-		lock:   lock,
-		shared: prometheus.NewRegistry(),
-		local:  prometheus.NewRegistry(),
+		cfg:       cfg,
+		lock:      lock,
+		shared:    prometheus.NewRegistry(),
+		forAgents: prometheus.NewRegistry(),
+		local:     prometheus.NewRegistry(),
 	}
 	a.mesh, err = mesh.New(cfg.meshConfig(a.local, a.shared))
 	if err != nil {

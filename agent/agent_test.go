@@ -69,6 +69,19 @@ func TestAnyAgentAnswersForAll(t *testing.T) {
 	}
 }
 
+// How a node was installed reaches the status, but costs no series.
+func TestInstallationIsNotExported(t *testing.T) {
+	t.Parallel()
+	cfg, logs := testConfig(t, "n1")
+	a := start(t, cfg, logs)
+	eventually(t, func() error { return a.shows("/api/v1/status", `"installation"`) })
+	for _, path := range []string{"/metrics", "/metrics/local"} {
+		if _, body := a.get(path); !strings.Contains(body, "grapevine_node_info") || strings.Contains(body, "installation") {
+			t.Errorf("%s has:\n%s", path, body)
+		}
+	}
+}
+
 func TestReload(t *testing.T) {
 	cfg, logs := testConfig(t, "n1")
 	a := start(t, cfg, logs)

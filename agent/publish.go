@@ -68,7 +68,7 @@ func (a *Agent) publish(ctx context.Context) {
 
 func (a *Agent) publishOnce() error {
 	isComplete := a.schedule.FirstRoundEnded()
-	families, gatherErr := prometheus.Gatherers{a.shared, a.schedule}.Gather()
+	families, gatherErr := prometheus.Gatherers{a.shared, a.forAgents, a.schedule}.Gather()
 	if gatherErr != nil { // the families of the other collectors are there, and are published
 		gatherErr = fmt.Errorf("gathering this node's metrics: %w", gatherErr)
 	}

@@ -85,7 +85,7 @@ func (a *Agent) startParts(ctx context.Context, group *errgroup.Group, hangups <
 		return nil
 	})
 	group.Go(func() error {
-		a.exportInstallation(ctx)
+		a.shareInstallation(ctx)
 		return nil
 	})
 	group.Go(func() error {

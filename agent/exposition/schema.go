@@ -52,9 +52,11 @@ func (c *templateCache) forSchema(s *health.Schema) *schemaTemplates {
 	schema := &schemaTemplates{}
 	for i := range s.Families {
 		f := &s.Families[i]
-		if t := c.forFamily(f); t != nil {
+		switch t := c.forFamily(f); {
+		case f.Name == health.InstallationGauge: // only for other agents
+		case t != nil:
 			schema.place(c.numberOf(f.Name), t)
-		} else if len(f.Series) > 0 {
+		case len(f.Series) > 0:
 			schema.malformed++
 		}
 		schema.width += f.Width()
