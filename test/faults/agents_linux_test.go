@@ -3,6 +3,7 @@ package faults
 import (
 	"context"
 	"errors"
+	"testing"
 
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
@@ -18,6 +19,16 @@ func (c *cluster) deleteAgentPod(ctx context.Context, node string) error {
 	return err
 }
 
+// replaceAgent returns when the agent of a node has a new pod, and has probed other nodes from there.
+func (c *cluster) replaceAgent(ctx context.Context, node string) error {
+	if err := c.deleteAgentPod(ctx, node); err != nil {
+		return err
+	}
+	const awaitProbes = "until curl -s " + agentURL + "/metrics/local | grep grapevine_clock_offset_seconds; do sleep 1; done"
+	_, err := c.Node(node).Type(ctx, awaitProbes)
+	return err
+}
+
 // agentFaults are those of the agents themselves, and maintenance.
 func (c *cluster) agentFaults(ctx context.Context) []fault {
 	typed := c.typing(ctx)
@@ -25,7 +36,9 @@ func (c *cluster) agentFaults(ctx context.Context) []fault {
 		{
 			name:     "agent-killed",
 			injected: "the agent of node-1 is killed, and the kubelet starts it again",
-			inject:   typed("node-1", "pkill -KILL -x grapevine"),
+			// The kubelet would wait before it starts the same pod again, if an earlier fault has restarted it.
+			prepare: func(t *testing.T) { must(t, c.replaceAgent(ctx, "node-1")) },
+			inject:  typed("node-1", "pkill -KILL -x grapevine"),
 		},
 		{
 			name:     "agent-hangs",
@@ -38,7 +51,7 @@ func (c *cluster) agentFaults(ctx context.Context) []fault {
 			name:     "agent-storage-lost",
 			injected: "the agent of node-2 loses all that it has stored, is killed, and gets a new pod",
 			inject: func() error {
-				// The kubelet would wait before it starts the same pod again, if an earlier fault has restarted it.
+				// A new pod starts without a wait, as above.
 				return errors.Join(typed("node-2", "rm -r /var/lib/grapevine/*; pkill -KILL -x grapevine")(), c.deleteAgentPod(ctx, "node-2"))
 			},
 		},

@@ -102,18 +102,15 @@ func (c *cluster) nodeFaults(ctx context.Context) []fault {
 		},
 		{
 			name:     "clock-off",
-			injected: "the clock of node-1 is 90 s ahead, for its agent alone, which restarts, for 80 s",
-			hold:     80 * time.Second,
+			injected: "the clock of node-1 jumps 90 s ahead, for its agent alone",
 			cause:    []string{`^node-1\|clock\|peers`, `\|clock\|`},
-			prepare:  func(t *testing.T) { must(t, c.importAgent(ctx, "node-1", "grapevine-skew")) },
-			inject:   func() error { return c.deleteAgentPod(ctx, "node-1") },
+			prepare:  func(t *testing.T) { c.startSkewedAgent(t, "node-1") },
+			inject:   typed("node-1", "touch "+clockAhead),
 			by: kubeadm.Operator{
 				Failures: []kubeadm.Failure{{Command: "chronyc", Output: "500 Failure"}}, // see startChrony
 				ByHand: slices.Concat(
 					after("If there is none, install one", typed("node-1", startChrony)),
-					after("set the clock", func() error {
-						return errors.Join(c.importAgent(ctx, "node-1", "grapevine"), c.deleteAgentPod(ctx, "node-1"))
-					}),
+					after("set the clock", typed("node-1", "rm "+clockAhead)),
 				),
 			},
 		},
@@ -125,9 +122,16 @@ const repairHAProxy = `printf 'frontend unused\n bind 127.0.0.1:8404\n timeout c
 // startChrony starts a time service that has no servers. With -x it never sets the clock, which is that of this computer.
 const startChrony = `systemd-run --unit=test-chrony --service-type=forking chronyd -x -u root 'local stratum 10'`
 
-// importAgent makes a program the image of the next pod of a node's agent.
-func (c *cluster) importAgent(ctx context.Context, node, program string) error {
-	return c.typing(ctx)(node, program+" image | ctr -n k8s.io images import -")()
+// clockAhead is the file that moves the clock of grapevine-skew: see testdata/clock.go.
+const clockAhead = "/var/lib/grapevine/clock-ahead"
+
+// startSkewedAgent replaces the agent of a node by grapevine-skew. Later pods have the usual program again.
+func (c *cluster) startSkewedAgent(t *testing.T, node string) {
+	const importImage = " image | ctr -n k8s.io images import -"
+	typed := c.typing(t.Context())
+	must(t, typed(node, "grapevine-skew"+importImage)())
+	must(t, c.replaceAgent(t.Context(), node))
+	must(t, typed(node, "grapevine"+importImage)())
 }
 
 // machineFaults are those of whole machines: they hang, or are switched off.

@@ -7,6 +7,8 @@ if [ -e /sys/fs/cgroup/cgroup.procs ]; then
 else
 	for processes in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >"$processes"; done
 fi
+# A real machine loses its control groups when it is switched off. The kubelet would wait 3 s for each old container.
+find sys/fs/cgroup -type d -path '*/kubepods*' -delete || true
 read -r uptime rest </proc/uptime
 exec unshare --time --boottime="-${uptime%.*}" --cgroup --uts --ipc --pid --fork --kill-child --mount --propagation=private /bin/sh -ec '
 hostname "$1"
