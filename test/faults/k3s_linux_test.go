@@ -2,8 +2,10 @@ package faults
 
 import (
 	"context"
+	"slices"
 	"testing"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/test/k3s"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 )
@@ -41,6 +43,9 @@ func (c *cluster) replaceByK3s(t *testing.T) *machine.Machine {
 	must(t, cluster.InstallGrapevine(t.Context()))
 	nodes := cluster.Machines()
 	machine.AwaitHealthy(t, nodes)
+	nodes[0].Await(t, "that all nodes have started", func(s *diagnosis.Status) bool { // until then, their problems are excused
+		return !slices.ContainsFunc(s.Nodes, func(n diagnosis.Node) bool { return n.Maintenance != "" })
+	})
 	c.watch(nodes, nodes[0].Name)
 	return nodes[1]
 }
