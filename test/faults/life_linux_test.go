@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/containers"
+	"github.com/grapevine-mesh/grapevine/internal/text"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/released"
 )
@@ -104,7 +105,7 @@ func (c *cluster) usualLife(ctx context.Context, duration time.Duration) fault {
 	return fault{
 		name: "usual-life",
 		injected: fmt.Sprintf("an upgrade of the agents from %s, then jobs, deployments, a drained node, renewed certificates, "+
-			"and restarts of a static pod, a kubelet and all agents, again and again for %.0f minutes", released.Version, duration.Minutes()),
+			"and restarts of a static pod, a kubelet and all agents, again and again for %s", released.Version, text.Duration(duration)),
 		trueFindings: l.trueFindings,
 		prepare:      c.installReleased,
 		hold:         duration,
