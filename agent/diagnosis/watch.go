@@ -11,8 +11,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 )
 
-// maxStatusAge is how long a diagnosis is given to everybody who asks. Whoever asks every second gets a
-// new one each time.
+// maxStatusAge is how long a diagnosis is cached. It is less than a second, so that a caller that polls
+// every second always gets a new one.
 const maxStatusAge = 900 * time.Millisecond
 
 // Watch diagnoses a living cluster, when it is asked. Its methods may be called

@@ -25,8 +25,8 @@ func (l *loop) nextGlance(due time.Time) <-chan time.Time {
 	return beat.After(check.GlanceInterval)
 }
 
-// glance reports whether the check is to run at once. So that an answer that goes back and forth does
-// not keep the check busy, that happens at most three times in an interval.
+// glance reports whether the check is to run at once. It returns true at most three times in an interval,
+// so that a flapping answer does not keep the check busy.
 func (l *loop) glance(ctx context.Context) bool {
 	if time.Since(l.glances.changed) < l.job.Configured.Schedule().Interval/3 {
 		return false
