@@ -200,6 +200,7 @@ func (c *cluster) machineFaults(ctx context.Context) []fault {
 func atConsole(repair func() error) kubeadm.Operator {
 	return kubeadm.Operator{
 		ByHand: after("from outside", repair),
+		Words:  []string{"NAMESPACE", "kube-system"}, // if its kernel answers, they replace the agent's pod first
 	}
 }
 
