@@ -15,8 +15,9 @@ import (
 )
 
 var (
-	out     = flag.String("out", "../../bin/faults", "directory of the recordings")
-	healthy = flag.Duration("healthy", time.Minute, "how long the healthy cluster is watched")
+	out             = flag.String("out", "../../bin/faults", "directory of the recordings")
+	healthyDuration = flag.Duration("healthy", time.Minute, "how long the healthy cluster is watched")
+	routineDuration = flag.Duration("routine", time.Minute, "how long the routine of operators is repeated")
 )
 
 // fault is something that breaks in a cluster, or a change that must not look like it.
@@ -41,7 +42,7 @@ func TestFaults(t *testing.T) {
 	need.Target(t, "faults", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "haproxy", "arping")
 	c := startCluster(t)
 	all := slices.Concat(
-		c.withoutFaults(t.Context(), *healthy), // first, because agents report for minutes what a fault has restarted
+		c.withoutFaults(t.Context()), // first, because agents report for minutes what a fault has restarted
 		c.etcdFaults(t.Context()),
 		c.controlPlaneFaults(t.Context()),
 		c.nodeFaults(t.Context()),

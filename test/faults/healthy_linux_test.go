@@ -14,9 +14,9 @@ import (
 )
 
 // withoutFaults has a cluster in which nothing happens, and one in which operators do their usual work.
-func (c *cluster) withoutFaults(ctx context.Context, duration time.Duration) []fault {
-	idle := fault{name: "healthy", injected: "nothing, for " + text.Duration(duration), hold: duration}
-	return []fault{idle, c.usualLife(ctx, duration)}
+func (c *cluster) withoutFaults(ctx context.Context) []fault {
+	idle := fault{name: "healthy", injected: "nothing, for " + text.Duration(*healthyDuration), hold: *healthyDuration}
+	return []fault{idle, c.usualLife(ctx, *routineDuration)}
 }
 
 // recoveryTimeout is how long the cluster may take to recover from the previous
