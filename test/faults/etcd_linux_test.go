@@ -80,6 +80,7 @@ func (c *cluster) etcdFaults(ctx context.Context) []fault {
 			name:     "etcd-database-full",
 			injected: "the database of etcd is filled up to its quota",
 			cause:    []string{`\|etcd\|`},
+			reason:   "of its database quota", // the writes that fill it also make etcd slow
 			inject: typed("cp-1", defineEtcd+`
 while head --bytes=1000000 /dev/zero | etcd put /filler >/dev/null; do :; done
 etcd alarm list | grep NOSPACE`),

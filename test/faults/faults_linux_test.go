@@ -27,6 +27,8 @@ type fault struct {
 	// cause has regular expressions of NODE|CHECK|SUBJECT. One of them matches the problems
 	// that name the fault. Empty: the agents must not name a cause.
 	cause []string
+	// reason is a part of the reason of those problems. It is needed if their subjects may have other problems, too.
+	reason string
 	// trueFindings is for work that stops something for a moment. It returns what the agents may report at a time, as
 	// regular expressions of "NODE|CHECK|SUBJECT STATUS: REASON". All other findings are false.
 	trueFindings func(time.Time) []string

@@ -120,7 +120,7 @@ func withoutReason(problem string) string {
 // isNamedBy reports whether one of the problems of a group names the fault.
 func (f fault) isNamedBy(group diagnosis.Group) bool {
 	return slices.ContainsFunc(group.Problems(), func(p diagnosis.Problem) bool {
-		return matchesAny(f.cause, p.Node+"|"+p.Check+"|"+p.Subject)
+		return matchesAny(f.cause, p.Node+"|"+p.Check+"|"+p.Subject) && strings.Contains(p.Reason, f.reason)
 	})
 }
 
