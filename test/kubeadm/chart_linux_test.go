@@ -50,6 +50,8 @@ func (c *Cluster) testChartUpgrade(t *testing.T, older, current release) {
 	w.during(func() {
 		c.helm(t, current, documentedCommand(t, "docs/install.md", "helm upgrade"))
 		expectSame(current.version)
+	})
+	w.duringRollback(func() {
 		c.helm(t, current, documentedCommand(t, "docs/compatibility.md", "helm rollback"))
 		expectSame(older.version)
 	})

@@ -44,26 +44,16 @@ func (c *Cluster) testPackageUpgrade(t *testing.T, older, current release) {
 	machine.AwaitHealthy(t, c.Nodes)
 	c.ExpectVersion(t, older.version)
 
-	const readSettings = `cat /etc/default/grapevine /etc/grapevine/mesh.key; systemctl is-active grapevine; systemctl is-enabled grapevine`
 	w := newWatch(t, c.Nodes)
 	past := w.makeHistory(c.Node("node-1"))
 	machine.AwaitHealthy(t, c.Nodes)
 	w.during(func() {
-		for _, r := range []release{current, older} {
-			for _, n := range c.Nodes {
-				settings := c.typeOn(t, n, readSettings)
-				if err := r.copyTo(n, r.packageFile(t)); err != nil {
-					t.Fatal(err)
-				}
-				c.typeOn(t, n, r.command(documentedCommand(t, "docs/install.md", "dpkg -i")))
-				if now := c.typeOn(t, n, readSettings); now != settings {
-					t.Errorf("after the installation of %s on %s, its settings were %s, and are %s", r.version, n.Name, settings, now)
-				}
-				machine.AwaitHealthy(t, c.Nodes)
-			}
-			c.ExpectVersion(t, r.version)
-			w.expectHistory(past)
-		}
+		c.replacePackage(t, current)
+		w.expectHistory(past)
+	})
+	w.duringRollback(func() {
+		c.replacePackage(t, older)
+		w.expectHistory(past)
 	})
 	w.allowGaps = true
 	w.during(func() {
@@ -74,6 +64,24 @@ func (c *Cluster) testPackageUpgrade(t *testing.T, older, current release) {
 	c.ExpectVersion(t, current.version)
 	w.expectHistory(past)
 	c.purgePackage(t)
+}
+
+// replacePackage installs the package of a release over another one, node by node. The settings must stay.
+func (c *Cluster) replacePackage(t *testing.T, r release) {
+	t.Helper()
+	const readSettings = `cat /etc/default/grapevine /etc/grapevine/mesh.key; systemctl is-active grapevine; systemctl is-enabled grapevine`
+	for _, n := range c.Nodes {
+		settings := c.typeOn(t, n, readSettings)
+		if err := r.copyTo(n, r.packageFile(t)); err != nil {
+			t.Fatal(err)
+		}
+		c.typeOn(t, n, r.command(documentedCommand(t, "docs/install.md", "dpkg -i")))
+		if now := c.typeOn(t, n, readSettings); now != settings {
+			t.Errorf("after the installation of %s on %s, its settings were %s, and are %s", r.version, n.Name, settings, now)
+		}
+		machine.AwaitHealthy(t, c.Nodes)
+	}
+	c.ExpectVersion(t, r.version)
 }
 
 // installPackage types what docs/install.md has for packages on each node.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/released"
 )
@@ -58,6 +59,9 @@ type watch struct {
 	errors map[string]int // how often something was wrong
 
 	allowGaps bool // all agents are replaced at once
+	// isGoingBack is set while agents of the older release are started. They have two flaws that later ones do not have:
+	// their first report lacks the results of their checks, and a first test container that is still running is a finding.
+	isGoingBack bool
 }
 
 // watchedAgent is the agent of one node, whatever its version.
@@ -91,6 +95,14 @@ func newWatch(t *testing.T, machines []*machine.Machine) *watch {
 		})
 	}
 	return w
+}
+
+// duringRollback watches the agents while f replaces them by those of the older release.
+func (w *watch) duringRollback(f func()) {
+	w.Helper()
+	w.isGoingBack = true
+	w.during(f)
+	w.isGoingBack = false
 }
 
 // during watches the agents while f runs.
@@ -144,6 +156,10 @@ func (w *watch) queryAll() {
 func (w *watch) expectNoComplaints(a *watchedAgent) {
 	status := &a.answer.status
 	for _, complaint := range machine.Complaints(status) {
+		if w.isGoingBack && isFirstTestContainer(status, complaint) {
+			w.Logf("%s reports the first test container of version %s", a.Name, released.Version)
+			continue
+		}
 		w.report(a.Name+" reports "+complaint, status.Text())
 	}
 	for _, node := range status.Nodes {
@@ -153,6 +169,13 @@ func (w *watch) expectNoComplaints(a *watchedAgent) {
 	}
 }
 
+// isFirstTestContainer reports whether a complaint only says that the first test container has not ended.
+func isFirstTestContainer(status *diagnosis.Status, complaint string) bool {
+	return slices.ContainsFunc(status.Unexplained, func(g diagnosis.Group) bool {
+		return g.ID == complaint && g.Status == health.Unknown && strings.Contains(g.Text, "has not run a test container yet")
+	})
+}
+
 // expectNoGap fails the test if an agent lacks the series of another one. Agents of the older release may lack those
 // of an agent that restarts.
 func (w *watch) expectNoGap(a *watchedAgent) {
@@ -160,7 +183,7 @@ func (w *watch) expectNoGap(a *watchedAgent) {
 		return
 	}
 	for _, other := range w.agents {
-		missing := a.answer.missingSeries(other.Name)
+		missing := w.missingSeries(a.answer, other.Name)
 		switch {
 		case missing == "":
 			a.hasGap[other.Name] = false
@@ -172,13 +195,14 @@ func (w *watch) expectNoGap(a *watchedAgent) {
 	}
 }
 
-// missingSeries returns a series of a healthy node that the answer lacks.
-func (a *agentAnswer) missingSeries(node string) string {
-	for _, series := range []string{
-		fmt.Sprintf(`grapevine_node_up{node=%q`, node),
-		fmt.Sprintf(`grapevine_check_status{check="custom",node=%q,subject="kubelet-config"`, node),
-	} {
-		if !strings.Contains(a.metrics, "\n"+series) {
+// missingSeries returns a series of a healthy node that an answer lacks.
+func (w *watch) missingSeries(answer *agentAnswer, node string) string {
+	expected := []string{fmt.Sprintf(`grapevine_node_up{node=%q`, node)}
+	if !w.isGoingBack {
+		expected = append(expected, fmt.Sprintf(`grapevine_check_status{check="custom",node=%q,subject="kubelet-config"`, node))
+	}
+	for _, series := range expected {
+		if !strings.Contains(answer.metrics, "\n"+series) {
 			return series + "}"
 		}
 	}
