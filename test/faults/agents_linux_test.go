@@ -5,7 +5,6 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 )
 
@@ -45,7 +44,6 @@ func (c *cluster) agentFaults(ctx context.Context) []fault {
 			injected: "SIGSTOP to the agent of node-1",
 			cause:    []string{`^node-1\|silent`},
 			inject:   typed("node-1", "pkill -STOP -x grapevine"),
-			by:       kubeadm.Operator{Words: []string{"NAMESPACE", "kube-system"}},
 		},
 		{
 			name:     "agent-storage-lost",

@@ -198,10 +198,7 @@ func (c *cluster) machineFaults(ctx context.Context) []fault {
 
 // atConsole is an operator who looks at a silent machine from outside, and repairs it.
 func atConsole(repair func() error) kubeadm.Operator {
-	return kubeadm.Operator{
-		ByHand: after("from outside", repair),
-		Words:  []string{"NAMESPACE", "kube-system"}, // if its kernel answers, they replace the agent's pod first
-	}
+	return kubeadm.Operator{ByHand: after("from outside", repair)}
 }
 
 // signalAll sends a signal to all processes of a machine.

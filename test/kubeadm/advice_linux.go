@@ -14,6 +14,9 @@ import (
 // maxSteps is after how many of the printed steps a fault has to be gone.
 const maxSteps = 3
 
+// knownWords are the Operator.Words that every operator knows: where the agents are installed.
+var knownWords = []string{"NAMESPACE", "kube-system"}
+
 // Operator does what the status advises. What the commands leave open is in its fields.
 type Operator struct {
 	// ByHand are the parts of steps that are no printed command.
@@ -89,7 +92,7 @@ func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shel
 			logf("does not apply: %s", step.Text)
 			continue
 		}
-		command := strings.NewReplacer(o.Words...).Replace(step.Command)
+		command := strings.NewReplacer(slices.Concat(o.Words, knownWords)...).Replace(step.Command)
 		output, err := node.Type(ctx, shell[node.Name]+command)
 		shell[node.Name] += functionDefinition.FindString(command)
 		logf("%s# %s\n%s", node.Name, command, output)

@@ -184,9 +184,6 @@ var incidents = []incident{
 		name: "too many files", on: "node-1", inject: manyFiles, cause: "full-disk",
 		by: Operator{Words: []string{"DIRECTORY", "/var/log/app"}},
 	},
-	{
-		name: "agent hangs", on: "node-1", inject: "pkill -STOP -x grapevine", cause: "agent",
-		by: Operator{Words: []string{"NAMESPACE", "kube-system"}},
-	},
+	{name: "agent hangs", on: "node-1", inject: "pkill -STOP -x grapevine", cause: "agent"},
 	{name: "expired certificate of the API server", on: "cp-1", inject: ExpireCertificate, cause: "certificates"},
 }
