@@ -100,6 +100,24 @@ func TestEvaluate(t *testing.T) {
 	}
 }
 
+// Another problem of the same subject does not name a fault that has a reason.
+func TestReasonOfFault(t *testing.T) {
+	fullDatabase := fault{cause: []string{`\|etcd\|`}, reason: "of its database quota"}
+	for reason, want := range map[string]bool{
+		"uses 100 % of its database quota": true,
+		"took 1.2 s to read a key":         false,
+	} {
+		status := &diagnosis.Status{
+			Nodes:    []diagnosis.Node{{Node: "cp-1"}},
+			Problems: []diagnosis.Problem{{Node: "cp-1", Check: "etcd", Subject: "127.0.0.1:2379", Status: health.Critical, Reason: reason}},
+		}
+		diagnosis.New(checks.Faults()).Diagnose(status)
+		if got := slices.ContainsFunc(groups(status), fullDatabase.isNamedBy); got != want {
+			t.Errorf("%q names the fault: got %t, want %t", reason, got, want)
+		}
+	}
+}
+
 // A finding is true only while the task that explains it is done, and shortly after.
 func TestFalseFindings(t *testing.T) {
 	began := time.Now()

@@ -202,6 +202,7 @@ func (rec *recording) writeTruth(dir string, healed time.Duration) error {
 		"name":                 rec.fault.name,
 		"injected":             rec.fault.injected,
 		"cause":                rec.fault.cause,
+		"reason":               rec.fault.reason,
 		"began":                rec.began.UTC(),
 		"healed_after_seconds": healed.Seconds(),
 	}, "", "  ")

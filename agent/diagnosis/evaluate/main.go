@@ -26,7 +26,8 @@ import (
 
 // truth is what was injected.
 type truth struct {
-	Cause  []string `json:"cause"` // patterns of NODE|CHECK|SUBJECT that name it
+	Cause  []string `json:"cause"`  // patterns of NODE|CHECK|SUBJECT that name it
+	Reason string   `json:"reason"` // a part of the reason of those problems; may be empty
 	Healed float64  `json:"healed_after_seconds"`
 }
 
@@ -115,7 +116,7 @@ func judge(truthFile, dir string) (r result, err error) {
 // named tells whether one of the group's problems names what was injected.
 func (t *truth) named(g diagnosis.Group) bool {
 	return slices.ContainsFunc(g.Problems(), func(p diagnosis.Problem) bool {
-		return slices.ContainsFunc(t.Cause, func(pattern string) bool {
+		return strings.Contains(p.Reason, t.Reason) && slices.ContainsFunc(t.Cause, func(pattern string) bool {
 			return regexp.MustCompile(pattern).MatchString(p.Node + "|" + p.Check + "|" + p.Subject)
 		})
 	})
