@@ -67,6 +67,12 @@ func (l Count) Named(name string) Count {
 	return l
 }
 
+// IsReachedBy reports whether a duration would be a finding.
+func (l Latency) IsReachedBy(took time.Duration) bool {
+	status, _ := l.limit().judge(took.Seconds())
+	return status != health.OK
+}
+
 // Fraction is a number from 0 to 1. In the configuration it may be a percentage: 85%.
 type Fraction float64
 

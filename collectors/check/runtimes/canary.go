@@ -101,25 +101,32 @@ func (c *checkedRuntime) runCanary(ctx context.Context, now time.Time, last *can
 	_, err := c.canary.Do(ctx, func(enter func(step string)) (struct{}, error) {
 		enter("the canary")
 		result := c.runContainers()
-		result.next = c.nextCanary(now, result.err, last)
+		result.next = c.nextCanary(now, result, last)
 		c.lastCanary.Store(result)
 		return struct{}{}, nil
 	})
 	return err
 }
 
-// nextCanary returns when the next canary is due. After the first failure that is at once, because the
-// failure may have been an accident.
-func (c *checkedRuntime) nextCanary(now time.Time, err error, last *canaryResult) time.Time {
+// nextCanary returns when the next canary is due. After the first bad one that is at once, because it may
+// have been an accident.
+func (c *checkedRuntime) nextCanary(now time.Time, result, last *canaryResult) time.Time {
 	interval := c.settings.Canary.Interval
-	_, isImageMissing := errors.AsType[*containers.NoImage](err)
 	switch {
-	case err == nil || isImageMissing:
+	case !c.isBad(result):
 		return now.Add(interval)
-	case last != nil && last.err != nil:
+	case last != nil && c.isBad(last):
 		return now.Add(min(time.Minute, interval))
 	}
 	return now
+}
+
+// isBad reports whether a canary has failed or was slow.
+func (c *checkedRuntime) isBad(result *canaryResult) bool {
+	if _, isImageMissing := errors.AsType[*containers.NoImage](result.err); isImageMissing {
+		return false
+	}
+	return result.err != nil || c.settings.Thresholds.Canary.IsReachedBy(result.took)
 }
 
 const (

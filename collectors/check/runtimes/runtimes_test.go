@@ -213,6 +213,7 @@ type fakeRuntime struct {
 	containers.Runtime
 	ends  []error       // one for each container
 	slow  chan struct{} // if it is not nil, containers run until it is closed
+	takes time.Duration // how long each container runs at least
 	tried int           // number of containers that were run
 }
 
@@ -231,22 +232,28 @@ func (s *fakeRuntime) Wait(context.Context, *containers.Container) error {
 	if s.slow != nil {
 		<-s.slow
 	}
+	time.Sleep(s.takes)
 	s.tried++
 	end := s.ends[0]
 	s.ends = s.ends[1:]
 	return end
 }
 
+// startFake starts a check of a fake runtime, with the default settings.
+func startFake(t *testing.T, fake *fakeRuntime) (*checktest.Checker, *checkedRuntime) {
+	runtime := &checkedRuntime{Runtime: fake, settings: new(Defaults()), metrics: NewMetrics(containers.Docker), stopped: t.Context()}
+	run := func(ctx context.Context, r *check.Report) error {
+		runtime.check(ctx, r, false)
+		return nil
+	}
+	return checktest.Of(run, 2*time.Second), runtime
+}
+
 func TestCanarySchedule(t *testing.T) {
 	broken := errors.New("broken")
 	removed := containers.ErrInterrupted
 	fake := &fakeRuntime{}
-	settings := Defaults()
-	runtime := &checkedRuntime{Runtime: fake, settings: &settings, metrics: NewMetrics(containers.Docker), stopped: t.Context()}
-	c := checktest.Of(func(ctx context.Context, r *check.Report) error {
-		runtime.check(ctx, r, false)
-		return nil
-	}, 2*time.Second)
+	c, runtime := startFake(t, fake)
 	now := time.Now()
 	c.Now = func() time.Time { return now }
 	for _, step := range []struct {
@@ -288,10 +295,39 @@ func TestCanarySchedule(t *testing.T) {
 	if !running.Pending {
 		t.Error("grapevine check would not wait for the test container")
 	}
-	settings.Thresholds.Canary.Warning = time.Nanosecond
+	runtime.settings.Thresholds.Canary.Warning = time.Nanosecond
 	c.Run(t).Expect("s", health.Warning, "has not finished a container after")
 	close(fake.slow)
 	c.Await(t, "s", health.Critical)
+}
+
+// A slow canary is repeated like one that has failed. Else one busy moment would be a warning for the whole interval.
+func TestSlowCanaryIsRepeated(t *testing.T) {
+	fake := &fakeRuntime{takes: 20 * time.Millisecond}
+	c, runtime := startFake(t, fake)
+	now := time.Now()
+	c.Now = func() time.Time { return now }
+	for i, step := range []struct {
+		after    time.Duration
+		limit    time.Duration
+		canaries int
+		status   health.Status
+	}{
+		{0, fake.takes, 1, health.Warning},
+		{2 * time.Second, fake.takes, 1, health.Warning},
+		{2 * time.Second, fake.takes, 0, health.Warning},
+		{time.Minute, time.Hour, 1, health.OK},
+		{4 * time.Minute, time.Hour, 0, health.OK},
+	} {
+		now = now.Add(step.after)
+		runtime.settings.Thresholds.Canary.Warning = step.limit
+		fake.ends = []error{nil}
+		fake.tried = 0
+		c.Run(t).Expect("s", step.status)
+		if fake.tried != step.canaries {
+			t.Errorf("run %d: %d canaries, want %d", i+1, fake.tried, step.canaries)
+		}
+	}
 }
 
 // A runtime that hangs has to be found within 15 s.
