@@ -48,6 +48,7 @@ type answers struct {
 	needsUser   bool   // it works, but only a user with the role root may read its status
 	status      *clientv3.StatusResponse
 	list        []*etcdserverpb.Member
+	statusTook  time.Duration // all before the read: the connection, the status and the list
 	readTook    time.Duration // 0 if no read was tried
 	readErr     error
 	exported    exportedMetrics
@@ -82,6 +83,7 @@ const reconnectEvery = time.Minute
 // query makes all requests to the member.
 func (m *member) query(ctx context.Context, now time.Time) {
 	m.answers = answers{}
+	start := time.Now()
 	isOpen := m.connected() && now.Before(m.reconnectAt)
 	if !isOpen && !m.prepare() {
 		return
@@ -116,6 +118,7 @@ func (m *member) query(ctx context.Context, now time.Time) {
 		m.list = list.Members
 		m.voters = countVoters(list.Members)
 	}
+	m.statusTook = time.Since(start)
 	m.readKey(ctx) // the last request, because it hangs without a quorum
 }
 

@@ -78,6 +78,27 @@ func TestAlarmWithoutMember(t *testing.T) {
 	got.Has(1, "alarm_active", host, "", "CORRUPT")
 }
 
+// A read that had only the rest of the time does not prove that reads fail.
+func TestReadWithoutAnswer(t *testing.T) {
+	for name, test := range map[string]struct {
+		statusTook, readTook time.Duration
+		want                 string
+	}{
+		"after a fast status": {10 * time.Millisecond, 1790 * time.Millisecond, "fails to read a key: no answer within 1.79 s"},
+		"after a slow status": {1790 * time.Millisecond, 10 * time.Millisecond, "is slow: it took 1.79 s to give its status"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := &member{host: "one:2379"}
+			m.answers = answers{statusTook: test.statusTook, readTook: test.readTook, readErr: context.DeadlineExceeded}
+			got := checktest.Of(func(_ context.Context, r *check.Report) error {
+				new(checker).judgeRead(r, r.About(m.host, "etcd member one"), m)
+				return nil
+			}, time.Minute).Run(t)
+			got.Expect(m.host, health.Critical, test.want)
+		})
+	}
+}
+
 // A member that was started while its peer was dead exports nothing about the peer.
 func TestPeerThatWasNeverReached(t *testing.T) {
 	list := []*etcdserverpb.Member{{ID: 1, Name: "one"}, {ID: 2, Name: "two"}}
