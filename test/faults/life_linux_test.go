@@ -45,9 +45,10 @@ systemctl restart kubelet`
 // restartScheduler also restarts the kubelet, as the advice does. Else the kubelet would wait longer after each restart.
 const restartScheduler = "crictl stop $(crictl ps -q --name '^kube-scheduler$'); systemctl restart kubelet"
 
-// slowEtcd is true while many pods start or end: all nodes share the processors of one computer.
-var slowEtcd = []string{
-	`\|etcd\|\S+ \w+: .* (took \S+ s to read a key|for a database commit)`,
+// busyNodes are the findings that are true while many pods start or end: all nodes share the processors of one computer.
+var busyNodes = []string{
+	`\|etcd\|\S+ \w+: .* (took \S+ s to (read a key|give its status)|read a key: no answer within|for a database commit)`,
+	`\|(cri|docker)\|\S+ warning: .* (takes \S+ s to create, run and remove|has not finished) a container`,
 	`\|apiserver\|\S+ \w+: .* took \S+ s to read one object`, // from etcd
 }
 
@@ -118,11 +119,11 @@ func (c *cluster) routine(ctx context.Context) []task {
 	typed := c.typing(ctx)
 	return []task{
 		{name: "run a job", do: typed("cp-1", createJob)},
-		{name: "create a deployment", do: typed("cp-1", createDeployment+" && "+awaitDeployment), trueFindings: slowEtcd},
-		{name: "replace its pods", do: typed("cp-1", "kubectl rollout restart deployment web && "+awaitDeployment), trueFindings: slowEtcd},
-		{name: "drain node-1", do: typed("cp-1", drainNode), trueFindings: slowEtcd},
+		{name: "create a deployment", do: typed("cp-1", createDeployment+" && "+awaitDeployment), trueFindings: busyNodes},
+		{name: "replace its pods", do: typed("cp-1", "kubectl rollout restart deployment web && "+awaitDeployment), trueFindings: busyNodes},
+		{name: "drain node-1", do: typed("cp-1", drainNode), trueFindings: busyNodes},
 		{name: "use node-1 again", do: typed("cp-1", "kubectl uncordon node-1")},
-		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web"), trueFindings: slowEtcd},
+		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web"), trueFindings: busyNodes},
 		{
 			name:          "renew the certificates of cp-3",
 			do:            typed("cp-3", renewCertificates),
