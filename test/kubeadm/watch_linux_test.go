@@ -219,7 +219,8 @@ func (w *watch) report(what, details string) {
 
 // queryStatusAndMetrics returns nil if the agent does not answer.
 func (a *watchedAgent) queryStatusAndMetrics(ctx context.Context) *agentAnswer {
-	answer := &agentAnswer{}
+	_, err := a.get(ctx, "/-/ready") // first, so that the other answers are those of an agent that is ready
+	answer := &agentAnswer{isReady: err == nil}
 	status, err := a.get(ctx, "/api/v1/status")
 	if err != nil || json.Unmarshal([]byte(status), &answer.status) != nil {
 		return nil
@@ -227,8 +228,6 @@ func (a *watchedAgent) queryStatusAndMetrics(ctx context.Context) *agentAnswer {
 	if answer.metrics, err = a.get(ctx, "/metrics"); err != nil {
 		return nil
 	}
-	_, err = a.get(ctx, "/-/ready")
-	answer.isReady = err == nil
 	return answer
 }
 
