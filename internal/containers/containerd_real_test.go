@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ func TestRealContainerd(t *testing.T) {
 	must(t, err)
 	testContainers(t, runtime, image)
 	testRemovedSandbox(t, runtime.(*cri), image)
+	testRemovalAtOnce(t, runtime, image)
 }
 
 // writeImage returns the path of an image with real.StaticProgram.
@@ -91,4 +93,22 @@ func testRemovedSandbox(t *testing.T, runtime *cri, image string) {
 	}
 	_, err = runtime.Remove(t.Context(), "")
 	must(t, err)
+}
+
+// testRemovalAtOnce removes a sandbox several times at the same moment, as happens when a kubelet finds it.
+func testRemovalAtOnce(t *testing.T, runtime Runtime, image string) {
+	t.Helper()
+	owner := Owner{Name: "a", Until: time.Now().Add(time.Hour)}
+	container, err := runtime.Start(t.Context(), Spec{Owner: owner, Name: "test", Image: image, Command: []string{"/grapevine", "exit", "0"}})
+	must(t, err)
+	must(t, runtime.Wait(t.Context(), container))
+	var removing sync.WaitGroup
+	for range 8 {
+		removing.Go(func() {
+			if _, err := runtime.Remove(t.Context(), owner.Name); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	removing.Wait()
 }
