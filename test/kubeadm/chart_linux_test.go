@@ -47,11 +47,11 @@ func (c *Cluster) testChartUpgrade(t *testing.T, older, current release) {
 			t.Errorf("with %s, the settings of the agents were %s, and are %s", version, settings, now)
 		}
 	}
-	w.during(func() {
+	w.during(upgradeOneByOne, func() {
 		c.helm(t, current, documentedCommand(t, "docs/install.md", "helm upgrade"))
 		expectSame(current.version)
 	})
-	w.duringRollback(func() {
+	w.during(rollback, func() {
 		c.helm(t, current, documentedCommand(t, "docs/compatibility.md", "helm rollback"))
 		expectSame(older.version)
 	})

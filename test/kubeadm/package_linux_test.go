@@ -47,16 +47,15 @@ func (c *Cluster) testPackageUpgrade(t *testing.T, older, current release) {
 	w := newWatch(t, c.Nodes)
 	past := w.makeHistory(c.Node("node-1"))
 	machine.AwaitHealthy(t, c.Nodes)
-	w.during(func() {
+	w.during(upgradeOneByOne, func() {
 		c.replacePackage(t, current)
 		w.expectHistory(past)
 	})
-	w.duringRollback(func() {
+	w.during(rollback, func() {
 		c.replacePackage(t, older)
 		w.expectHistory(past)
 	})
-	w.allowGaps = true
-	w.during(func() {
+	w.during(upgradeAtOnce, func() {
 		c.typeOnEach(t, current.command(documentedCommand(t, "docs/install.md", "dpkg -i")))
 		machine.AwaitHealthy(t, c.Nodes)
 		machine.ExpectNoComplaints(t, c.Nodes, 30*time.Second)

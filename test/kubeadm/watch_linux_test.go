@@ -58,11 +58,19 @@ type watch struct {
 	agents []*watchedAgent
 	errors map[string]int // how often something was wrong
 
-	allowGaps bool // all agents are replaced at once
-	// isGoingBack is set while agents of the older release are started. They have two flaws that later ones do not have:
-	// their first report lacks the results of their checks, and a first test container that is still running is a finding.
-	isGoingBack bool
+	replacement replacement // the one that is going on
 }
+
+// replacement is a way to replace the agents.
+type replacement int
+
+const (
+	upgradeOneByOne replacement = iota
+	upgradeAtOnce               // leaves gaps in the series
+	// rollback starts agents of the older release, one by one. They have two flaws that later ones do not have: their first
+	// report lacks the results of their checks, and a first test container that is still running is a finding.
+	rollback
+)
 
 // watchedAgent is the agent of one node, whatever its version.
 type watchedAgent struct {
@@ -97,17 +105,10 @@ func newWatch(t *testing.T, machines []*machine.Machine) *watch {
 	return w
 }
 
-// duringRollback watches the agents while f replaces them by those of the older release.
-func (w *watch) duringRollback(f func()) {
+// during watches the agents while f replaces them.
+func (w *watch) during(r replacement, f func()) {
 	w.Helper()
-	w.isGoingBack = true
-	w.during(f)
-	w.isGoingBack = false
-}
-
-// during watches the agents while f runs.
-func (w *watch) during(f func()) {
-	w.Helper()
+	w.replacement = r
 	for _, a := range w.agents {
 		a.answered = time.Now()
 	}
@@ -156,11 +157,11 @@ func (w *watch) queryAll() {
 func (w *watch) expectNoComplaints(a *watchedAgent) {
 	status := &a.answer.status
 	for _, complaint := range machine.Complaints(status) {
-		if w.isGoingBack && isFirstTestContainer(status, complaint) {
+		if w.replacement == rollback && isFirstTestContainer(status, complaint) {
 			w.Logf("%s reports the first test container of version %s", a.Name, released.Version)
 			continue
 		}
-		w.report(a.Name+" reports "+complaint, status.Text())
+		w.report(a.Name+" reports "+complaint, fmt.Sprintf("%s\n%+v", status.Text(), status.Problems))
 	}
 	for _, node := range status.Nodes {
 		if !slices.ContainsFunc(w.agents, func(a *watchedAgent) bool { return a.Name == node.Node }) {
@@ -179,7 +180,7 @@ func isFirstTestContainer(status *diagnosis.Status, complaint string) bool {
 // expectNoGap fails the test if an agent lacks the series of another one. Agents of the older release may lack those
 // of an agent that restarts.
 func (w *watch) expectNoGap(a *watchedAgent) {
-	if w.allowGaps || !a.answer.isReady || a.answer.status.Version == released.Version {
+	if w.replacement == upgradeAtOnce || !a.answer.isReady || a.answer.status.Version == released.Version {
 		return
 	}
 	for _, other := range w.agents {
@@ -198,7 +199,7 @@ func (w *watch) expectNoGap(a *watchedAgent) {
 // missingSeries returns a series of a healthy node that an answer lacks.
 func (w *watch) missingSeries(answer *agentAnswer, node string) string {
 	expected := []string{fmt.Sprintf(`grapevine_node_up{node=%q`, node)}
-	if !w.isGoingBack {
+	if !w.hasGoneBack(answer, node) {
 		expected = append(expected, fmt.Sprintf(`grapevine_check_status{check="custom",node=%q,subject="kubelet-config"`, node))
 	}
 	for _, series := range expected {
@@ -207,6 +208,12 @@ func (w *watch) missingSeries(answer *agentAnswer, node string) string {
 		}
 	}
 	return ""
+}
+
+// hasGoneBack reports whether, according to an answer, a node runs the older release again.
+func (w *watch) hasGoneBack(answer *agentAnswer, node string) bool {
+	isOlder := func(n diagnosis.Node) bool { return n.Node == node && n.Version == released.Version }
+	return w.replacement == rollback && slices.ContainsFunc(answer.status.Nodes, isOlder)
 }
 
 // report fails the test. The details are printed once.
@@ -221,11 +228,11 @@ func (w *watch) report(what, details string) {
 func (a *watchedAgent) queryStatusAndMetrics(ctx context.Context) *agentAnswer {
 	_, err := a.get(ctx, "/-/ready") // first, so that the other answers are those of an agent that is ready
 	answer := &agentAnswer{isReady: err == nil}
-	status, err := a.get(ctx, "/api/v1/status")
-	if err != nil || json.Unmarshal([]byte(status), &answer.status) != nil {
+	if answer.metrics, err = a.get(ctx, "/metrics"); err != nil {
 		return nil
 	}
-	if answer.metrics, err = a.get(ctx, "/metrics"); err != nil {
+	status, err := a.get(ctx, "/api/v1/status") // last, so that it has the version of each agent that the metrics are from
+	if err != nil || json.Unmarshal([]byte(status), &answer.status) != nil {
 		return nil
 	}
 	return answer
