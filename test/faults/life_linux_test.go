@@ -49,7 +49,8 @@ const restartScheduler = "crictl stop $(crictl ps -q --name '^kube-scheduler$');
 var busyNodes = []string{
 	`\|etcd\|\S+ \w+: .* (took \S+ s to (read a key|give its status)|read a key: no answer within|for a database commit)`,
 	`\|(cri|docker)\|\S+ warning: .* (takes \S+ s to create, run and remove|has not finished) a container`,
-	`\|apiserver\|\S+ \w+: .* took \S+ s to read one object`, // from etcd
+	`\|apiserver\|\S+ \w+: .* took \S+ s to read one object`,    // from etcd
+	`^cp-1\|disk\|/var/lib/etcd warning: .* to write and fsync`, // a program of this test serves that disk
 }
 
 // restartedControlPlane are the findings that are true while the control plane of cp-3 restarts.
