@@ -134,6 +134,9 @@ func (c *cluster) startSkewedAgent(t *testing.T, node string) {
 	must(t, typed(node, "grapevine"+importImage)())
 }
 
+// forgetPodNetwork is for a node that is removed: its pods get other addresses when it joins again.
+const forgetPodNetwork = "rm /etc/cni/net.d/10-podnetwork.conflist && ip link delete cni0"
+
 // machineFaults are those of whole machines: they hang, or are switched off.
 func (c *cluster) machineFaults(ctx context.Context) []fault {
 	typed := c.typing(ctx)
@@ -170,9 +173,8 @@ func (c *cluster) machineFaults(ctx context.Context) []fault {
 		},
 		{
 			name:     "node-returns-elsewhere",
-			injected: "node-2 is switched off, and boots 30 s later with another address",
+			injected: "node-2 is switched off, and boots with another address",
 			cause:    []string{`^node-2\|silent`},
-			hold:     30 * time.Second,
 			inject:   node2.PowerOff,
 			by:       atConsole(func() error { return errors.Join(node2.SetAddress("10.77.0.77"), node2.PowerOn(ctx)) }),
 		},
@@ -181,9 +183,10 @@ func (c *cluster) machineFaults(ctx context.Context) []fault {
 			injected: "node-1 is drained, removed from the cluster, and shut down; at the end it joins again",
 			inject: func() error {
 				drained := typed("cp-1", drainNode+"; kubectl delete node node-1")()
+				forgotten := typed("node-1", forgetPodNetwork)()
 				ended := signalAll(ctx, node1, "TERM") // as systemd does before it switches off
 				time.Sleep(2 * time.Second)
-				return errors.Join(drained, ended, node1.PowerOff())
+				return errors.Join(drained, forgotten, ended, node1.PowerOff())
 			},
 			heal: func() error { // the kubelet registers the node, but does not get ready before its next start
 				return errors.Join(
