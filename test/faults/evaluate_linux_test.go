@@ -149,3 +149,20 @@ func TestFalseFindings(t *testing.T) {
 		})
 	}
 }
+
+// That etcd is slow is true only shortly after the processors were busy.
+func TestFindingsOfBusyProcessors(t *testing.T) {
+	const slow = "cp-1|etcd|127.0.0.1:2379 warning: etcd member cp-1 took 0.6 s to read a key"
+	busy := time.Now()
+	l := &life{}
+	if matchesAny(l.trueFindings(busy), slow) {
+		t.Error("it is true although the processors were never busy")
+	}
+	l.setBusy(busy)
+	if !matchesAny(l.trueFindings(busy.Add(taskRecovery-time.Second)), slow) {
+		t.Error("it is false although the processors were just busy")
+	}
+	if matchesAny(l.trueFindings(busy.Add(taskRecovery)), slow) {
+		t.Error("it is still true much later")
+	}
+}

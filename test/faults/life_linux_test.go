@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -45,7 +46,7 @@ systemctl restart kubelet`
 // restartScheduler also restarts the kubelet, as the advice does. Else the kubelet would wait longer after each restart.
 const restartScheduler = "crictl stop $(crictl ps -q --name '^kube-scheduler$'); systemctl restart kubelet"
 
-// busyNodes are the findings that are true while many pods start or end: all nodes share the processors of one computer.
+// busyNodes are the findings that are true after the processors of the computer were busy, as when many pods start or end.
 var busyNodes = []string{
 	`\|etcd\|\S+ \w+: .* (took \S+ s to (read a key|give its status)|read a key: no answer within|for a database commit)`,
 	`\|(cri|docker)\|\S+ warning: .* (takes \S+ s to create, run and remove|has not finished) a container`,
@@ -73,7 +74,7 @@ type task struct {
 
 const (
 	taskPause = 30 * time.Second // between two tasks
-	// taskRecovery is how long after the end of a task its findings may last.
+	// taskRecovery is how long findings may last after the end of a task, or after the processors were busy.
 	taskRecovery = time.Minute
 	// restartWindow is for how long the check pods counts a restart.
 	restartWindow = 10 * time.Minute
@@ -83,9 +84,10 @@ const (
 type life struct {
 	logf func(format string, args ...any)
 
-	mu      sync.Mutex
-	current task
-	done    []doneTask
+	mu       sync.Mutex
+	current  task
+	done     []doneTask
+	lastBusy time.Time // when the processors were busy
 }
 
 type doneTask struct {
@@ -111,7 +113,14 @@ func (c *cluster) usualLife(ctx context.Context, duration time.Duration) fault {
 		trueFindings: l.trueFindings,
 		prepare:      c.installReleased,
 		hold:         duration,
-		inject:       func() error { return l.run(upgrade, c.routine(ctx), duration) },
+		inject: func() error {
+			watching, stopWatching := context.WithCancel(ctx)
+			watched := make(chan error, 1)
+			go func() { watched <- watchProcessors(watching, l.setBusy) }()
+			err := l.run(upgrade, c.routine(ctx), duration)
+			stopWatching()
+			return errors.Join(err, <-watched)
+		},
 	}
 }
 
@@ -120,11 +129,11 @@ func (c *cluster) routine(ctx context.Context) []task {
 	typed := c.typing(ctx)
 	return []task{
 		{name: "run a job", do: typed("cp-1", createJob)},
-		{name: "create a deployment", do: typed("cp-1", createDeployment+" && "+awaitDeployment), trueFindings: busyNodes},
-		{name: "replace its pods", do: typed("cp-1", "kubectl rollout restart deployment web && "+awaitDeployment), trueFindings: busyNodes},
-		{name: "drain node-1", do: typed("cp-1", drainNode), trueFindings: busyNodes},
+		{name: "create a deployment", do: typed("cp-1", createDeployment+" && "+awaitDeployment)},
+		{name: "replace its pods", do: typed("cp-1", "kubectl rollout restart deployment web && "+awaitDeployment)},
+		{name: "drain node-1", do: typed("cp-1", drainNode)},
 		{name: "use node-1 again", do: typed("cp-1", "kubectl uncordon node-1")},
-		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web"), trueFindings: busyNodes},
+		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web")},
 		{
 			name:          "renew the certificates of cp-3",
 			do:            typed("cp-3", renewCertificates),
@@ -189,11 +198,20 @@ func (l *life) do(next task) error {
 	return err
 }
 
-// trueFindings returns those of the current task, and of the tasks that have just ended.
+func (l *life) setBusy(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lastBusy = now
+}
+
+// trueFindings returns those of the current task, of the tasks that have just ended, and of busy processors.
 func (l *life) trueFindings(now time.Time) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := slices.Concat(l.current.trueFindings, l.current.restartedPods)
+	if now.Sub(l.lastBusy) < taskRecovery {
+		all = append(all, busyNodes...)
+	}
 	for _, earlier := range l.done {
 		age := now.Sub(earlier.ended)
 		if age < taskRecovery {
