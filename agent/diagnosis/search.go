@@ -289,10 +289,12 @@ func (p *problem) blames(other *problem) bool {
 	})
 }
 
-// latestBeginOf returns until when the harm of a suspect must have begun to explain p.
+// latestBeginOf returns until when the harm of a suspect must have begun to explain p. That is sooner for a guess, and
+// for a suspect that is less bad than p.
 func (p *problem) latestBeginOf(suspect *problem, guess bool) time.Time {
 	latest := p.Since.Add(foundLate)
-	if guess && suspect.fault.Level > fault.Ground { // the ground is checked more slowly
+	isDoubtful := guess || p.Status.WorseThan(suspect.Status)
+	if isDoubtful && suspect.fault.Level > fault.Ground { // the ground is checked more slowly
 		latest = p.Start().Add(foundSlightlyLate)
 	}
 	if suspect.fault.Late {
