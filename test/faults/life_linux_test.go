@@ -87,7 +87,8 @@ type life struct {
 	mu       sync.Mutex
 	current  task
 	done     []doneTask
-	lastBusy time.Time // when the processors were busy
+	lastBusy time.Time     // when the processors were busy
+	busyTime time.Duration // for how long they were busy in all
 }
 
 type doneTask struct {
@@ -119,7 +120,9 @@ func (c *cluster) usualLife(ctx context.Context, duration time.Duration) fault {
 			go func() { watched <- watchProcessors(watching, l.setBusy) }()
 			err := l.run(upgrade, c.routine(ctx), duration)
 			stopWatching()
-			return errors.Join(err, <-watched)
+			err = errors.Join(err, <-watched)
+			l.logf("the processors were busy for %s: findings about slow programs counted as true then", text.Duration(l.busyTime))
+			return err
 		},
 	}
 }
@@ -202,6 +205,7 @@ func (l *life) setBusy(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lastBusy = now
+	l.busyTime += busyInterval
 }
 
 // trueFindings returns those of the current task, of the tasks that have just ended, and of busy processors.
