@@ -17,9 +17,11 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/grapevine-mesh/grapevine/internal/echo"
+	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
 func TestMain(m *testing.M) {
+	real.OwnMounts()
 	goleak.VerifyTestMain(m,
 		// go-metrics, which serf uses, never stops this goroutine.
 		goleak.IgnoreAnyFunction("github.com/hashicorp/go-metrics.(*InmemSignal).run"),

@@ -4,6 +4,11 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	real.OwnMounts()
+	goleak.VerifyTestMain(m)
+}

@@ -24,6 +24,9 @@ func Cluster(tb testing.TB, programs ...string) (path string) {
 	return path
 }
 
+// HasCluster reports whether tests that call Cluster run, and have root rights.
+func HasCluster() bool { return os.Getenv("GRAPEVINE_TEST") != "" && os.Geteuid() == 0 }
+
 // Target skips the test unless it runs in `make test-NAME`, such as test-kubeadm. There, the test fails if it has no
 // root rights or if a program is missing.
 func Target(tb testing.TB, name string, programs ...string) {

@@ -11,7 +11,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/netsim"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	OwnMounts()
+	goleak.VerifyTestMain(m)
+}
 
 // Etcd members on this machine and on hosts form a cluster, which faults of the network affect.
 func TestEtcdOnHosts(t *testing.T) {

@@ -50,6 +50,9 @@ type DiskFault struct {
 func NeedSlowDisk(tb testing.TB) *SlowDisk {
 	tb.Helper()
 	need.Cluster(tb)
+	if !hasOwnMounts() {
+		tb.Fatal("other tests would see this disk: call real.OwnMounts in the TestMain of this package")
+	}
 	d, err := StartSlowDisk(tb.TempDir())
 	if err != nil {
 		tb.Fatal(err)
