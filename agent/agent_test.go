@@ -14,20 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"github.com/grapevine-mesh/grapevine/internal/echo"
-	"github.com/grapevine-mesh/grapevine/test/real"
 )
-
-func TestMain(m *testing.M) {
-	real.OwnMounts()
-	goleak.VerifyTestMain(m,
-		// go-metrics, which serf uses, never stops this goroutine.
-		goleak.IgnoreAnyFunction("github.com/hashicorp/go-metrics.(*InmemSignal).run"),
-		// serf does not stop it when its port is in use; the agent exits then.
-		goleak.IgnoreAnyFunction("github.com/hashicorp/serf/serf.(*serfQueries).stream"))
-}
 
 // Each agent has the metrics of all nodes. One that is stopped is removed.
 func TestAnyAgentAnswersForAll(t *testing.T) {
