@@ -137,6 +137,9 @@ func TestHelm(t *testing.T) {
 	if err := added.Kubelet.Start(); err != nil {
 		t.Fatal(err)
 	}
+	if err := cluster.AwaitNode(t.Context(), added); err != nil {
+		t.Fatal(err)
+	}
 	awaitMesh(t, agents...)
 
 	readKey := func() string {

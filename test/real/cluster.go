@@ -85,11 +85,16 @@ func (c *Cluster) start(ctx context.Context, o ClusterOptions) error {
 		}
 	}
 	return forEach(c.Nodes, func(n *Node) error {
-		if err := awaitReady(ctx, n.Kubelet, c.APIServer.nodeReady(n.Name)); err != nil {
+		if err := c.AwaitNode(ctx, n); err != nil {
 			return err
 		}
 		return n.awaitServices(ctx)
 	})
+}
+
+// AwaitNode waits until a node is Ready. An error has the last output of its kubelet.
+func (c *Cluster) AwaitNode(ctx context.Context, n *Node) error {
+	return awaitReady(ctx, n.Kubelet, c.APIServer.nodeReady(n.Name))
 }
 
 func (c *Cluster) startHosts(ctx context.Context, count int) error {

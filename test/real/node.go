@@ -107,6 +107,8 @@ func (c *Cluster) startKubelet(n *Node, o ClusterOptions) error {
 			"--v=2",
 		},
 		In: n.Host,
+		// A kubelet exits if one of its parts fails to start, and relies on systemd to try again.
+		Restarts: 3,
 	})
 	return n.Kubelet.Start()
 }

@@ -29,6 +29,10 @@ type Command struct {
 	Args []string
 	Env  []string // nil: the environment of this program
 	In   *Host    // nil: this machine
+
+	// Restarts is how often the program is started again when it exits with an error, as a service manager does it.
+	// A program that a signal has ended, such as that of its host's end, is not started again.
+	Restarts int
 }
 
 // Process is a child process that can be started again with the same command. It ends with
@@ -38,10 +42,11 @@ type Process struct {
 	command Command
 	output  *tail
 
-	mu      sync.Mutex    // guards the fields below, which are about the latest run
-	process *os.Process   // nil before the first run
-	done    chan struct{} // closed when the run has ended; nil before the first run
-	exitErr error         // how the run has ended; valid once done is closed
+	mu           sync.Mutex    // guards the fields below, which are about the latest run
+	process      *os.Process   // nil before the first run
+	restartsLeft int           // of Command.Restarts
+	done         chan struct{} // closed when the run has ended, with all its restarts; nil before the first run
+	exitErr      error         // how the run has ended; valid once done is closed
 }
 
 // NewProcess returns a process that does not run yet.
@@ -57,6 +62,18 @@ func (p *Process) Start() error {
 		return fmt.Errorf("starting %s: it is already running", p.command.Name)
 	}
 	p.output.reset()
+	done := make(chan struct{})
+	if err := p.launch(done); err != nil {
+		return err
+	}
+	p.restartsLeft = p.command.Restarts
+	p.done = done
+	p.exitErr = nil
+	return nil
+}
+
+// launch starts the program, and has done closed when the run has ended. The caller holds mu.
+func (p *Process) launch(done chan<- struct{}) error {
 	cmd := exec.Command(p.command.Path, p.command.Args...)
 	cmd.Env = p.command.Env
 	cmd.Stdout = p.output
@@ -69,18 +86,31 @@ func (p *Process) Start() error {
 	if err != nil {
 		return fmt.Errorf("starting %s: %w", p.command.Name, err)
 	}
-	done := make(chan struct{})
 	p.process = cmd.Process
-	p.done = done
-	p.exitErr = nil
-	go func() {
-		err := <-exited
-		p.mu.Lock()
-		p.exitErr = err
-		p.mu.Unlock()
-		close(done)
-	}()
+	go func() { p.restartOrEnd(<-exited, done) }()
 	return nil
+}
+
+// restartOrEnd is called when the program has ended with err.
+func (p *Process) restartOrEnd(err error, done chan<- struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() && p.restartsLeft > 0 {
+		p.restartsLeft--
+		_, _ = fmt.Fprintf(p.output, "%s has ended (%v), and is started again\n", p.command.Name, err)
+		if err = p.launch(done); err == nil {
+			return
+		}
+	}
+	p.exitErr = err
+	close(done)
+}
+
+// cancelRestarts lets the run end with the program.
+func (p *Process) cancelRestarts() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.restartsLeft = 0
 }
 
 func (p *Process) startCommand(cmd *exec.Cmd) (exited <-chan error, err error) {
@@ -97,6 +127,7 @@ func (p *Process) startCommand(cmd *exec.Cmd) (exited <-chan error, err error) {
 // process and returns an error. The exit code does not matter. Stop does nothing if the
 // process does not run.
 func (p *Process) Stop() error {
+	p.cancelRestarts()
 	// A paused process receives SIGTERM when it continues.
 	if err := errors.Join(p.signal(syscall.SIGTERM), p.signal(syscall.SIGCONT)); err != nil {
 		return err
@@ -114,6 +145,7 @@ func (p *Process) Stop() error {
 
 // Kill sends SIGKILL and waits until the process has ended.
 func (p *Process) Kill() error {
+	p.cancelRestarts()
 	if err := p.signal(syscall.SIGKILL); err != nil {
 		return err
 	}
