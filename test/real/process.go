@@ -31,7 +31,7 @@ type Command struct {
 	In   *Host    // nil: this machine
 
 	// Restarts is how often the program is started again when it exits with an error, as a service manager does it.
-	// A program that a signal has ended, such as that of its host's end, is not started again.
+	// It is not started again if a signal has ended it, as when its host stops.
 	Restarts int
 }
 
