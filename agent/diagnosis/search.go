@@ -130,6 +130,7 @@ func (c *clusterState) findBlamed(p *problem, blamed fault.Suspect) *problem {
 	if mayFollow {
 		return nil
 	}
+	in.anyNode = true // a Service on the blamed node uses API servers on other nodes
 	return c.search(p, f.explanations[1:], in)
 }
 
