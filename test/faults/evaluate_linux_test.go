@@ -122,14 +122,14 @@ func TestReasonOfFault(t *testing.T) {
 func TestFalseFindings(t *testing.T) {
 	began := time.Now()
 	restart := task{trueFindings: []string{`^node-2\|kubelet\|`}}
-	l := &life{done: []doneTask{{task: restart, ended: began}}}
+	known := &explanations{all: restart.explain(began, began)}
 	for name, test := range map[string]struct {
 		node  string
 		after time.Duration
 		want  []string
 	}{
-		"the restarted kubelet":       {node: "node-2", after: taskRecovery - time.Second},
-		"the same kubelet much later": {node: "node-2", after: taskRecovery, want: []string{"node-2|kubelet|kubelet critical"}},
+		"the restarted kubelet":       {node: "node-2", after: recovery - time.Second},
+		"the same kubelet much later": {node: "node-2", after: recovery, want: []string{"node-2|kubelet|kubelet critical"}},
 		"another kubelet":             {node: "node-1", want: []string{"node-1|kubelet|kubelet critical"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -141,28 +141,11 @@ func TestFalseFindings(t *testing.T) {
 				},
 			}
 			diagnosis.New(checks.Faults()).Diagnose(status)
-			rec := &recording{fault: fault{trueFindings: l.trueFindings}, began: began, logf: t.Logf}
+			rec := &recording{fault: fault{explanations: known}, began: began}
 			rec.addFindings(test.after, status)
 			if got := rec.evaluate(t, 0).falseCauses; !slices.Equal(got, test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})
-	}
-}
-
-// That etcd is slow is true only shortly after the processors were busy.
-func TestFindingsOfBusyProcessors(t *testing.T) {
-	const slow = "cp-1|etcd|127.0.0.1:2379 warning: etcd member cp-1 took 0.6 s to read a key"
-	busy := time.Now()
-	l := &life{}
-	if matchesAny(l.trueFindings(busy), slow) {
-		t.Error("it is true although the processors were never busy")
-	}
-	l.setBusy(busy)
-	if !matchesAny(l.trueFindings(busy.Add(taskRecovery-time.Second)), slow) {
-		t.Error("it is false although the processors were just busy")
-	}
-	if matchesAny(l.trueFindings(busy.Add(taskRecovery)), slow) {
-		t.Error("it is still true much later")
 	}
 }

@@ -29,9 +29,8 @@ type fault struct {
 	cause []string
 	// reason is a part of the reason of those problems. It is needed if their subjects may have other problems, too.
 	reason string
-	// trueFindings is for work that stops something for a moment. It returns what the agents may report at a time, as
-	// regular expressions of "NODE|CHECK|SUBJECT STATUS: REASON". All other findings are false.
-	trueFindings func(time.Time) []string
+	// explanations is for work that stops something for a moment. Findings that it does not explain are false.
+	explanations *explanations
 
 	prepare func(*testing.T) // runs before the recording; nil: nothing
 	hold    time.Duration    // until the fault is ended; 0: 50 s

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,23 +11,25 @@ import (
 
 // finding is a problem that grapevine status has shown on some node, without a break.
 type finding struct {
-	problem  string        // see describe
-	from, to time.Duration // since the fault began
-	isTrue   bool
+	sightings []sighting // oldest first
+}
+
+// sighting is a problem in the answer of one agent.
+type sighting struct {
+	problem string // see describe
+	time    time.Time
 }
 
 // findingBreak is how long no agent has to show a problem until its return is a new finding.
 const findingBreak = 10 * time.Second
 
-// addFindings judges all that an answer shows, if the fault says which findings are true.
+// addFindings keeps all that an answer shows, if the fault has explanations to judge it by.
 func (rec *recording) addFindings(now time.Duration, status *diagnosis.Status) {
-	if rec.fault.trueFindings == nil {
+	if rec.fault.explanations == nil {
 		return
 	}
-	truth := rec.fault.trueFindings(rec.began.Add(now))
 	for _, problem := range shownProblems(groups(status)) {
-		text := describe(problem)
-		rec.addFinding(finding{problem: text, from: now, to: now, isTrue: matchesAny(truth, text)})
+		rec.addSighting(sighting{problem: describe(problem), time: rec.began.Add(now)})
 	}
 }
 
@@ -40,31 +43,48 @@ func shownProblems(groups []diagnosis.Group) []diagnosis.Problem {
 	return all
 }
 
-// addFinding adds a finding, or extends the one that it continues.
-func (rec *recording) addFinding(f finding) {
+// addSighting extends the finding that a sighting continues, or begins a new one.
+func (rec *recording) addSighting(s sighting) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	for i := range rec.findings {
 		earlier := &rec.findings[i]
-		isSame := withoutReason(earlier.problem) == withoutReason(f.problem) && earlier.isTrue == f.isTrue
-		if isSame && f.from-earlier.to < findingBreak {
-			earlier.to = max(earlier.to, f.to)
+		latest := earlier.sightings[len(earlier.sightings)-1]
+		if withoutReason(latest.problem) == withoutReason(s.problem) && s.time.Sub(latest.time) < findingBreak {
+			earlier.sightings = append(earlier.sightings, s)
 			return
 		}
 	}
-	rec.logf("%s: true=%t %s", rec.began.Add(f.from).Format(time.TimeOnly), f.isTrue, f.problem)
-	rec.findings = append(rec.findings, f)
+	rec.findings = append(rec.findings, finding{sightings: []sighting{s}})
 }
 
-// falseFindings returns each finding that was not true once, without its reason.
+// falseFindings logs all findings, and returns each one that was not true once, without its reason.
 func (rec *recording) falseFindings(t *testing.T) []string {
 	var all []string
 	for _, f := range rec.findings {
-		if !f.isTrue {
-			t.Logf("not true from %.0f to %.0f s: %s", f.from.Seconds(), f.to.Seconds(), f.problem)
-			all = append(all, withoutReason(f.problem))
+		reasons, unexplained := f.judge(rec.fault.explanations)
+		if len(unexplained) == 0 {
+			t.Logf("true, since %s: %s", strings.Join(reasons, " and "), f.sightings[0])
+			continue
 		}
+		t.Logf("NOT TRUE until %s: %s", unexplained[len(unexplained)-1].time.Format(time.TimeOnly), unexplained[0])
+		all = append(all, withoutReason(unexplained[0].problem))
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
+
+// judge returns the reasons why a finding was true, and the sightings for which there is none.
+func (f finding) judge(known *explanations) (reasons []string, unexplained []sighting) {
+	for _, s := range f.sightings {
+		found := known.find(s.problem, s.time)
+		if len(found) == 0 {
+			unexplained = append(unexplained, s)
+		}
+		reasons = append(reasons, found...)
+	}
+	slices.Sort(reasons)
+	return slices.Compact(reasons), unexplained
+}
+
+func (s sighting) String() string { return s.time.Format(time.TimeOnly) + " " + s.problem }

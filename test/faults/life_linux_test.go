@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -46,14 +44,6 @@ systemctl restart kubelet`
 // restartScheduler also restarts the kubelet, as the advice does. Else the kubelet would wait longer after each restart.
 const restartScheduler = "crictl stop $(crictl ps -q --name '^kube-scheduler$'); systemctl restart kubelet"
 
-// busyNodes are the findings that are true after the processors of the computer were busy, as when many pods start or end.
-var busyNodes = []string{
-	`\|etcd\|\S+ \w+: .* (took \S+ s to (read a key|give its status)|read a key: no answer within|for a database commit)`,
-	`\|(cri|docker)\|\S+ warning: .* (takes \S+ s to create, run and remove|has not finished) a container`,
-	`\|apiserver\|\S+ \w+: .* took \S+ s to read one object`,    // from etcd
-	`^cp-1\|disk\|/var/lib/etcd warning: .* to write and fsync`, // a program of this test serves that disk
-}
-
 // restartedControlPlane are the findings that are true while the control plane of cp-3 restarts.
 var restartedControlPlane = []string{
 	`^cp-3\|(etcd|apiserver|scheduler|controller-manager|kubelet)\|`,
@@ -66,7 +56,7 @@ var restartedControlPlane = []string{
 type task struct {
 	name string
 	do   func() error
-	// trueFindings are those about what the task stops for a moment: see fault.trueFindings.
+	// trueFindings are those about what the task stops for a moment: see explanation.findings.
 	trueFindings []string
 	// restartedPods are findings about pods that the task restarts. They are true for restartWindow.
 	restartedPods []string
@@ -74,26 +64,19 @@ type task struct {
 
 const (
 	taskPause = 30 * time.Second // between two tasks
-	// taskRecovery is how long findings may last after the end of a task, or after the processors were busy.
-	taskRecovery = time.Minute
+	// recovery is how long findings may last after the end of what explains them.
+	recovery = time.Minute
 	// restartWindow is for how long the check pods counts a restart.
 	restartWindow = 10 * time.Minute
 )
 
-// life is a cluster in which one task is done after the other.
-type life struct {
-	logf func(format string, args ...any)
-
-	mu       sync.Mutex
-	current  task
-	done     []doneTask
-	lastBusy time.Time     // when the processors were busy
-	busyTime time.Duration // for how long they were busy in all
-}
-
-type doneTask struct {
-	task
-	ended time.Time
+// explain explains the findings of a task that was done.
+func (t task) explain(began, ended time.Time) []explanation {
+	reason := "the task was: " + t.name
+	return []explanation{
+		{reason: reason, findings: t.trueFindings, from: began, to: ended.Add(recovery)},
+		{reason: reason, findings: t.restartedPods, from: began, to: ended.Add(restartWindow + recovery)},
+	}
 }
 
 // usualLife begins with an upgrade of the agents, and then repeats the routine of operators.
@@ -106,22 +89,28 @@ func (c *cluster) usualLife(ctx context.Context, duration time.Duration) fault {
 			`\|host-network\|\S+ unknown: .* nothing listens on its echo port`, // while the agent there is replaced
 		},
 	}
-	l := &life{logf: c.logf, current: upgrade}
+	known := &explanations{}
 	return fault{
 		name: "usual-life",
 		injected: fmt.Sprintf("an upgrade of the agents from %s, then jobs, deployments, a drained node, renewed certificates, "+
 			"and restarts of a static pod, a kubelet and all agents, again and again for %s", released.Version, text.Duration(duration)),
-		trueFindings: l.trueFindings,
+		explanations: known,
 		prepare:      c.installReleased,
 		hold:         duration,
 		inject: func() error {
 			watching, stopWatching := context.WithCancel(ctx)
 			watched := make(chan error, 1)
-			go func() { watched <- watchProcessors(watching, l.setBusy) }()
-			err := l.run(upgrade, c.routine(ctx), duration)
+			var busyTime time.Duration
+			go func() {
+				watched <- watchProcessors(watching, func(now time.Time) {
+					known.add(explainBusyProcessors(now))
+					busyTime += busyInterval
+				})
+			}()
+			err := c.live(ctx, upgrade, duration, known)
 			stopWatching()
 			err = errors.Join(err, <-watched)
-			l.logf("the processors were busy for %s: findings about slow programs counted as true then", text.Duration(l.busyTime))
+			c.logf("the processors were busy for %s", text.Duration(busyTime))
 			return err
 		},
 	}
@@ -169,61 +158,37 @@ func (c *cluster) installReleased(t *testing.T) {
 	}
 }
 
-// run does the first task, and then the whole routine until the time is over.
-func (l *life) run(first task, routine []task, duration time.Duration) error {
+// live does the first task, and then the whole routine until the time is over. It adds what happens to known.
+func (c *cluster) live(ctx context.Context, first task, duration time.Duration, known *explanations) error {
+	logsRead := time.Now()
 	end := time.Now().Add(duration)
-	if err := l.do(first); err != nil {
+	if err := c.do(first, known); err != nil {
 		return err
 	}
 	for time.Now().Before(end) {
-		for _, next := range routine {
+		for _, next := range c.routine(ctx) {
 			time.Sleep(taskPause)
-			if err := l.do(next); err != nil {
+			if err := c.do(next, known); err != nil {
 				return err
 			}
+		}
+		since := logsRead
+		logsRead = time.Now()
+		requests, err := c.readSlowRequests(ctx, since)
+		if err != nil {
+			return err
+		}
+		for _, request := range requests {
+			known.add(request.explain())
 		}
 	}
 	return nil
 }
 
-func (l *life) do(next task) error {
-	l.logf("%s: %s", time.Now().Format(time.TimeOnly), next.name)
-	l.mu.Lock()
-	l.current = next
-	l.mu.Unlock()
-
+func (c *cluster) do(next task, known *explanations) error {
+	began := time.Now()
+	c.logf("%s: %s", began.Format(time.TimeOnly), next.name)
 	err := next.do()
-
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.current = task{}
-	l.done = append(l.done, doneTask{task: next, ended: time.Now()})
+	known.add(next.explain(began, time.Now())...)
 	return err
-}
-
-func (l *life) setBusy(now time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.lastBusy = now
-	l.busyTime += busyInterval
-}
-
-// trueFindings returns those of the current task, of the tasks that have just ended, and of busy processors.
-func (l *life) trueFindings(now time.Time) []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	all := slices.Concat(l.current.trueFindings, l.current.restartedPods)
-	if now.Sub(l.lastBusy) < taskRecovery {
-		all = append(all, busyNodes...)
-	}
-	for _, earlier := range l.done {
-		age := now.Sub(earlier.ended)
-		if age < taskRecovery {
-			all = append(all, earlier.trueFindings...)
-		}
-		if age < restartWindow+taskRecovery {
-			all = append(all, earlier.restartedPods...)
-		}
-	}
-	return all
 }

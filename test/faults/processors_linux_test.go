@@ -15,6 +15,19 @@ const (
 	minIdleShare = 0.1              // with less idle time they are busy
 )
 
+// busyNodes are the findings that are true after the processors of the computer were busy, as when many pods start or end.
+var busyNodes = []string{
+	`\|etcd\|\S+ \w+: .* (took \S+ s to (read a key|give its status)|read a key: no answer within|for a database commit)`,
+	`\|(cri|docker)\|\S+ warning: .* (takes \S+ s to create, run and remove|has not finished) a container`,
+	`\|apiserver\|\S+ \w+: .* took \S+ s to read one object`,    // from etcd
+	`^cp-1\|disk\|/var/lib/etcd warning: .* to write and fsync`, // a program of this test serves that disk
+}
+
+// explainBusyProcessors explains the findings of the busyInterval that has just ended.
+func explainBusyProcessors(ended time.Time) explanation {
+	return explanation{reason: "the processors were busy", findings: busyNodes, from: ended.Add(-busyInterval), to: ended.Add(recovery)}
+}
+
 // watchProcessors calls onBusy after each interval in which the processors were busy, until ctx ends.
 func watchProcessors(ctx context.Context, onBusy func(time.Time)) error {
 	before, err := readProcessorTime()

@@ -25,11 +25,10 @@ type recording struct {
 	fault    fault
 	knownIDs []string // of complaints from before the fault
 	began    time.Time
-	logf     func(format string, args ...any)
 
 	mu       sync.Mutex
 	samples  map[string][]sample // by node, oldest first
-	findings []finding           // only of a fault with trueFindings, oldest first
+	findings []finding           // only of a fault with explanations, oldest first
 }
 
 // sample is the answer of an agent.
@@ -52,7 +51,7 @@ func (c *cluster) record(t *testing.T, dir string, f fault) result {
 	must(t, err)
 
 	t.Log(f.injected)
-	rec := &recording{fault: f, knownIDs: complaintIDs(before), began: time.Now(), logf: t.Logf, samples: map[string][]sample{}}
+	rec := &recording{fault: f, knownIDs: complaintIDs(before), began: time.Now(), samples: map[string][]sample{}}
 	ctx, stopPolling := context.WithCancel(t.Context())
 	defer stopPolling()
 	var polling sync.WaitGroup

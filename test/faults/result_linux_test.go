@@ -22,7 +22,7 @@ type result struct {
 	timeToCause time.Duration
 	// falseCauses are the IDs of other causes that an agent has named for longer than
 	// falseCauseTolerance. If nothing was injected, they are the results that have changed, and
-	// for a fault with trueFindings all other findings.
+	// for a fault with explanations the findings that have none.
 	falseCauses []string
 	timeToClear time.Duration // from the end of the fault until all answers were clear; 0: never
 	pages       int
@@ -30,7 +30,7 @@ type result struct {
 
 // evaluate returns a result without timeToClear and pages.
 func (rec *recording) evaluate(t *testing.T, healed time.Duration) result {
-	if rec.fault.trueFindings != nil {
+	if rec.fault.explanations != nil {
 		return result{falseCauses: rec.falseFindings(t)}
 	}
 	var r result
@@ -163,7 +163,7 @@ func (r *result) secondsToCause(f fault) string {
 // secondsToClear is the text for the documentation.
 func (r *result) secondsToClear(f fault) string {
 	switch {
-	case f.inject == nil || f.trueFindings != nil:
+	case f.inject == nil || f.explanations != nil:
 		return "–"
 	case r.timeToClear == 0:
 		return fmt.Sprintf("> %.0f", clearTimeout.Seconds())
