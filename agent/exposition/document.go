@@ -14,7 +14,7 @@ type document struct {
 // report is what one node reports. It is empty if the node has not reported.
 type report struct {
 	node      string // escaped
-	lineEnd   string // the timestamp, if there is one, and a newline
+	timestamp string // with a space before it; empty if there is none
 	templates []placedTemplate
 	values    []float64
 }
@@ -57,13 +57,13 @@ func (r *Renderer) newDocument(v clusterview.View, o Options) *document {
 			continue
 		}
 		schemas = append(schemas, schema)
-		lineEnd := "\n"
+		timestamp := ""
 		if o.Timestamps {
-			lineEnd = o.Format.timestamp(v.Time.Add(-v.Nodes[i].Age)) + "\n"
+			timestamp = o.Format.timestamp(v.Time.Add(-v.Nodes[i].Age))
 		}
 		d.reports[i] = report{
 			node:      escapeNode(v.Nodes[i].Name),
-			lineEnd:   lineEnd,
+			timestamp: timestamp,
 			templates: schema.templates,
 			values:    snapshot.Values,
 		}
@@ -98,10 +98,10 @@ func splitSections(families []family, nodes, maxSize int) []section {
 			continue
 		}
 		nodesPerSection := max(1, nodes*maxSize/f.size)
+		large := []family{f}
 		for from := 0; from < nodes; from += nodesPerSection {
 			to := min(from+nodesPerSection, nodes)
-			sections = append(sections, section{families: []family{f}, from: from, to: to})
-			f.header = "" // only the first section has it
+			sections = append(sections, section{families: large, from: from, to: to})
 		}
 	}
 	if len(small.families) > 0 {
@@ -120,14 +120,16 @@ func (d *document) appendSection(dst []byte, s section) []byte {
 		case allSeries:
 			only = nil
 		}
-		dst = append(dst, f.header...)
+		if s.from == 0 { // otherwise the family has begun in an earlier section
+			dst = append(dst, f.header...)
+		}
 		for i := s.from; i < s.to; i++ {
 			r := &d.reports[i]
 			if f.number >= len(r.templates) {
 				continue
 			}
 			t := r.templates[f.number]
-			if t.template != nil && t.Type == f.kind {
+			if t.template != nil && t.kind == f.kind {
 				dst = t.appendSamples(dst, r, r.values[t.firstValue:], only)
 			}
 		}

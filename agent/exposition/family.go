@@ -13,8 +13,8 @@ type family struct {
 	number int // see templateCache
 	name   string
 	kind   health.Type
-	header string // "" if the family began in an earlier section
-	size   int    // of all nodes, in bytes, approximately
+	header string
+	size   int // of all nodes, in bytes, approximately
 }
 
 // familyCount counts the nodes that report a family.
@@ -62,9 +62,9 @@ func (c *templateCache) mergeFamilies(schemas []*schemaTemplates) (merged []fami
 }
 
 func (c *familyCount) add(t *template) {
-	c.nodes[t.Type]++
-	if c.first[t.Type] == nil {
-		c.first[t.Type] = t
+	c.nodes[t.kind]++
+	if c.first[t.kind] == nil {
+		c.first[t.kind] = t
 	}
 	c.size += t.size
 }

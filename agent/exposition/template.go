@@ -11,6 +11,7 @@ import (
 // values. All nodes with the same series share it.
 type template struct {
 	*health.Family
+	kind  health.Type // a copy of Type: a scrape is faster if it does not read the family
 	text  []byte
 	lines []line
 	size  int // approximate length with name and values
@@ -25,7 +26,7 @@ type line struct {
 }
 
 func newTemplate(family *health.Family, f Format) *template {
-	t := &template{Family: family}
+	t := &template{Family: family, kind: family.Type}
 	firstValue := 0
 	for i := range family.Series {
 		t.addSeries(i, firstValue, f)
@@ -53,7 +54,7 @@ func (t *template) addSeries(series, firstValue int, f Format) {
 	}
 	sum := len(s.Bounds)
 	count := sum + 1
-	switch t.Type {
+	switch t.kind {
 	case health.Histogram:
 		for i, bound := range s.Bounds {
 			addLine("_bucket", `,le="`+f.bound(bound)+`"`, i)
@@ -95,7 +96,10 @@ func (t *template) appendSamples(dst []byte, r *report, values []float64, only *
 			dst = append(dst, r.node...)
 			dst = append(dst, t.text[l.nodeAt:l.valueAt]...)
 			dst = appendValue(dst, values[l.value])
-			dst = append(dst, r.lineEnd...)
+			if r.timestamp != "" { // to append nothing takes time, too
+				dst = append(dst, r.timestamp...)
+			}
+			dst = append(dst, '\n')
 		}
 		start = l.valueAt
 	}

@@ -1,6 +1,7 @@
 package exposition
 
 import (
+	"bytes"
 	"math"
 	"strconv"
 )
@@ -19,6 +20,14 @@ var smallIntegers = func() (all [1000]digits) {
 	return all
 }()
 
+// threeDigits has the same texts with leading zeros.
+var threeDigits = func() (all [1000][3]byte) {
+	for i := range all {
+		copy(all[i][:], strconv.Itoa(1000 + i)[1:])
+	}
+	return all
+}()
+
 // appendValue appends a value. Most are small integers or have few decimals, and
 // those take a third of the time that strconv needs.
 func appendValue(dst []byte, v float64) []byte {
@@ -28,18 +37,22 @@ func appendValue(dst []byte, v float64) []byte {
 	}
 	if v >= 1e-4 && v < 1e6 {
 		// With nine decimals it has at most 15 digits, which a float64 holds exactly.
-		billionths := uint64(v*1e9 + 0.5)
+		billionths := int64(v*1e9 + 0.5)
 		if float64(billionths)/1e9 == v {
-			dst = strconv.AppendUint(dst, billionths/1e9, 10)
-			dst = append(dst, '.')
-			for fraction := billionths % 1e9; fraction > 0; fraction = fraction * 10 % 1e9 {
-				firstDigit := fraction / 1e8
-				dst = append(dst, byte('0'+firstDigit))
-			}
-			return dst
+			dst = appendInteger(dst, billionths/1e9)
+			return appendDecimals(dst, billionths%1e9)
 		}
 	}
 	return strconv.AppendFloat(dst, v, 'g', -1, 64)
+}
+
+// appendDecimals appends the point and up to nine decimals. billionths is more than 0, and less than a billion.
+func appendDecimals(dst []byte, billionths int64) []byte {
+	dst = append(dst, '.')
+	dst = append(dst, threeDigits[billionths/1e6][:]...)
+	dst = append(dst, threeDigits[billionths/1e3%1e3][:]...)
+	dst = append(dst, threeDigits[billionths%1e3][:]...)
+	return bytes.TrimRight(dst, "0")
 }
 
 func appendInteger(dst []byte, i int64) []byte {
