@@ -27,13 +27,12 @@ type restartRule struct {
 
 // restartRule returns the rule for this run. err is why the API server does not answer now.
 func (c *checker) restartRule(now time.Time, err error) restartRule {
-	rule := restartRule{limit: c.Thresholds.Restarts}
 	if err != nil {
 		c.outageEnd = now
 	} else if !c.outageEnd.IsZero() {
-		rule.excusedUntil = c.outageEnd.Add(outageAftermath)
+		c.excusedUntil = c.outageEnd.Add(outageAftermath)
 	}
-	return rule
+	return restartRule{limit: c.Thresholds.Restarts, excusedUntil: c.excusedUntil}
 }
 
 // findProblem reports a container that has restarted too often, even if it has run again for a moment.

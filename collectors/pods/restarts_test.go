@@ -36,3 +36,25 @@ func TestRestartsDuringAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestRestartsStayExcusedInTheNextOutage(t *testing.T) {
+	refused := errors.New("connection refused")
+	for name, test := range map[string]struct {
+		exitedAgo  time.Duration
+		isReported bool
+	}{
+		"exited during the first outage": {exitedAgo: 4 * time.Minute},
+		"exited between the outages":     {exitedAgo: time.Minute, isReported: true},
+	} {
+		container := restartedContainer(3, ago(test.exitedAgo))
+		container.Ready = true
+		pod := newPod(ago(10*time.Minute), corev1.ConditionTrue, container)
+		c := &checker{settings: *Check.Settings().(*settings)}
+		c.restartRule(now.Add(-3*time.Minute), refused)
+		c.restartRule(now.Add(-2*time.Minute), nil)
+		found := c.restartRule(now, refused).findProblem(now, pod, container)
+		if (found != nil) != test.isReported {
+			t.Errorf("%s: found %+v", name, found)
+		}
+	}
+}
