@@ -67,6 +67,7 @@ var harmful = map[string]*regexp.Regexp{
 	"deletes images that are in use, such as pause":        regexp.MustCompile(`^(crictl|k3s crictl) rmi`),
 	"ends all containers":                                  regexp.MustCompile(`^microk8s stop`),
 	"without its data, etcd starts as a new cluster":       regexp.MustCompile(`^kubeadm init phase etcd`),
+	"loses the settings of the cluster: add --config":      regexp.MustCompile(`^kubeadm init phase control-plane \S+$`),
 	"fails without a container: read /var/log/pods":        regexp.MustCompile(`^crictl logs 1$|^crictl logs .* 1$`), // 1 is what $(crictl ps) prints here
 	"matches other containers, too: write --name '^NAME$'": regexp.MustCompile(`^crictl ps .*--name [^^]`),
 	"does not end": regexp.MustCompile(`^(watch|less|more) |^tail .*-[fF]|^kubectl .*( logs .*-f| --follow| --watch| -w)( |$)`),

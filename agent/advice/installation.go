@@ -66,9 +66,9 @@ var kubeadm = merge(staticPods, forComponents("start", startStaticPod), commands
 	"etcdctl":                              etcdctlInContainer("/etc/kubernetes/pki/etcd/ca.crt", "/etc/kubernetes/pki/etcd/healthcheck-client"),
 	"manifests":                            "ls -l /etc/kubernetes/manifests",
 	"etcd manifest":                        "ls -l /etc/kubernetes/manifests",
-	"new manifest kube-apiserver":          "kubeadm init phase control-plane apiserver",
-	"new manifest kube-controller-manager": "kubeadm init phase control-plane controller-manager",
-	"new manifest kube-scheduler":          "kubeadm init phase control-plane scheduler",
+	"new manifest kube-apiserver":          "kubeadm init phase control-plane apiserver --config=FILE",
+	"new manifest kube-controller-manager": "kubeadm init phase control-plane controller-manager --config=FILE",
+	"new manifest kube-scheduler":          "kubeadm init phase control-plane scheduler --config=FILE",
 
 	"renew certificates":      "kubeadm certs renew all",
 	"restart control plane":   "crictl stop $(crictl ps -q --name '^(etcd|kube-apiserver|kube-controller-manager|kube-scheduler)$'); systemctl restart kubelet",

@@ -366,7 +366,7 @@ func componentForms(name string) map[fault.Form][]step {
 	notRunning := []step{
 		{onServer, "Start it", "{start " + name + "}"}, // until then, the kubelet may wait, and there is no new log
 		{onServer, "Still down? Read why, repair that, and start it again", "{log " + name + "}"},
-		{onServer, "No log? See whether its file is there. If not, this writes it: {new manifest " + name + "}", "{manifests}"},
+		{onServer, "No log? See whether its file is there. If not, get the settings of the cluster as the runbook says, and write it again: {new manifest " + name + "}", "{manifests}"},
 	}
 	wait := step{anywhere, "Wait a minute: it may be restarting", ""}
 	return map[fault.Form][]step{

@@ -3,8 +3,10 @@ package faults
 import (
 	"context"
 	"os"
+	"regexp"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/alerts"
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/netsim"
@@ -69,7 +71,7 @@ mv ca.new ca.crt`),
 			injected: "all controller managers are stopped",
 			cause:    []string{`\|controller-manager\|`},
 			inject:   onAll("mv /etc/kubernetes/manifests/kube-controller-manager.yaml /etc/kubernetes/"),
-			by:       kubeadm.Operator{ByHand: after("whether its file is there", onAll("mv /etc/kubernetes/kube-controller-manager.yaml /etc/kubernetes/manifests/"))},
+			by:       kubeadm.Operator{ByHand: after("whether its file is there", func() error { return c.rewriteControllerManagers(ctx) })},
 		},
 		{
 			name:     "webhook-without-pod",
@@ -120,6 +122,19 @@ func (c *cluster) copyCA() error {
 		return err
 	}
 	return machine.OnEach(c.Nodes[1:], func(n *machine.Machine) error { return n.WriteFile(path, string(certificate)) })
+}
+
+// manifestCommands finds the commands of a runbook that write a manifest again.
+var manifestCommands = regexp.MustCompile(`kubectl .*\n *kubeadm init phase control-plane .*`)
+
+// rewriteControllerManagers writes their manifests as the runbook says. Each has to equal the one that was moved away.
+func (c *cluster) rewriteControllerManagers(ctx context.Context) error {
+	runbook, err := alerts.Runbook("controller-manager")
+	if err != nil {
+		return err
+	}
+	const compare = "diff /etc/kubernetes/kube-controller-manager.yaml /etc/kubernetes/manifests/"
+	return c.onControlPlanes(ctx, manifestCommands.FindString(runbook)+"\n"+compare)
 }
 
 // deadWebhook is asked before a pod is created, and has no pod itself.
