@@ -25,7 +25,7 @@ type Event struct {
 	Kind           string    `json:"kind"`                // cause, result or silent
 	ID             string    `json:"id,omitempty"`        // of a cause
 	Nodes          []string  `json:"nodes"`               // the nodes that report it, or the node that is silent
-	AllNodes       int       `json:"all_nodes,omitempty"` // how many report it, if that is more than Nodes can have
+	AllNodes       int       `json:"all_nodes,omitempty"` // how many nodes report it, if they are too many to list
 	Check          string    `json:"check,omitempty"`     // the name of the check that found it
 	Subject        string    `json:"subject,omitempty"`   // what the check looks at, such as a disk
 	Fault          string    `json:"fault,omitempty"`     // the kind of problem, of a result

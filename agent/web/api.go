@@ -52,7 +52,7 @@ func (s *server) history(w http.ResponseWriter, r *http.Request) {
 // TargetGroup is one entry of Prometheus' HTTP service discovery.
 type TargetGroup struct {
 	Targets []string          `json:"targets"` // host:port
-	Labels  map[string]string `json:"labels"`
+	Labels  map[string]string `json:"labels"`  // the node, the version of its agent, and the path to scrape
 }
 
 // discovery lists the nodes for a Prometheus that scrapes each by itself.

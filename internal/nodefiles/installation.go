@@ -5,14 +5,14 @@ type Installation struct {
 	Installer string `json:"installer,omitempty"` // kubeadm, k3s, rke2, k0s, microk8s, talos or managed; empty: not known
 	Server    bool   `json:"server,omitempty"`    // the node has a part of the control plane
 	Runtime   string `json:"runtime,omitempty"`   // service of the container runtime
-	Pod       bool   `json:"pod,omitempty"`       // Grapevine runs in a pod. The files do not say so: the agent sets it
-	DataDir   string `json:"data_dir,omitempty"`  // of the installer's program, if it is not the usual one
+	Pod       bool   `json:"pod,omitempty"`       // the agent runs in a pod
+	DataDir   string `json:"data_dir,omitempty"`  // the data directory of k3s, RKE2 or k0s, if it is not the usual one
 
-	Etcdctl     string `json:"etcdctl,omitempty"`      // the command with what the member of this node requires
+	Etcdctl     string `json:"etcdctl,omitempty"`      // the command etcdctl, with the flags for the member of this node
 	EtcdService bool   `json:"etcd_service,omitempty"` // etcd is a service of the host, as Kubespray installs it
 }
 
-// Installation finds out how Kubernetes was installed on this node.
+// Installation finds out how Kubernetes was installed on this node. It does not set Pod, which no file tells.
 func (f Files) Installation() Installation {
 	i := Installation{Runtime: "containerd"}
 	for _, l := range f.Layouts() {
