@@ -74,7 +74,7 @@ var kubeadm = merge(staticPods, forComponents("start", startStaticPod), commands
 	"restart control plane":   "crictl stop $(crictl ps -q --name '^(etcd|kube-apiserver|kube-controller-manager|kube-scheduler)$'); systemctl restart kubelet",
 	"renew CA":                "cd /etc/kubernetes/pki && for c in ca etcd/ca front-proxy-ca; do openssl x509 -in $c.crt -signkey $c.key -days 3650 -out $c.new && mv $c.new $c.crt; done",
 	"trust CA":                "sed -i 's|certificate-authority-data:.*|certificate-authority: /etc/kubernetes/pki/ca.crt|' /etc/kubernetes/kubelet.conf; systemctl restart kubelet",
-	"new kubelet certificate": "kubeadm kubeconfig user --org system:nodes --client-name system:node:{node} | awk '/client-.*-data/ {print $2}' | base64 -d >kubelet-client-current.pem",
+	"new kubelet certificate": "(umask 077; kubeadm kubeconfig user --org system:nodes --client-name system:node:{node} | awk '/client-.*-data/ {print $2}' | base64 -d >kubelet-client-current.pem)",
 	"copy kubeconfig":         "cp /etc/kubernetes/admin.conf ~/.kube/config",
 	"kubectl":                 "kubectl",
 })
