@@ -67,5 +67,8 @@ func hasRecovered(now time.Time, container corev1.ContainerStatus) bool {
 		return false
 	}
 	lastRun := last.FinishedAt.Sub(last.StartedAt.Time)
+	if last.StartedAt.Unix() == 0 { // the kubelet reports 1970 for a container that has failed to start
+		lastRun = 0
+	}
 	return now.Sub(current.StartedAt.Time) > max(30*time.Second, 2*lastRun)
 }

@@ -58,3 +58,13 @@ func TestRestartsStayExcusedInTheNextOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryAfterFailedStart(t *testing.T) {
+	for runsFor, want := range map[time.Duration]bool{10 * time.Second: false, time.Minute: true} {
+		container := recoveringContainer(0, runsFor)
+		container.LastTerminationState.Terminated.StartedAt.Time = time.Unix(0, 0)
+		if got := hasRecovered(now, container); got != want {
+			t.Errorf("after %v: got %t, want %t", runsFor, got, want)
+		}
+	}
+}
