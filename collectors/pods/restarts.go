@@ -47,9 +47,7 @@ func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container co
 	if container.Ready && end.FinishedAt.Time.Before(rule.excusedUntil) {
 		return nil
 	}
-	// The API has only the total: estimate the restarts within the window from the average.
-	age := max(now.Sub(pod.CreationTimestamp.Time), restartWindow)
-	recent := max(1, float64(container.RestartCount)*restartWindow.Seconds()/age.Seconds())
+	recent := estimateRestarts(now, pod, container.RestartCount, end)
 	if rule.limit.Warning == 0 || recent < rule.limit.Warning {
 		return nil
 	}
@@ -59,6 +57,22 @@ func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container co
 	}}
 }
 
+// estimateRestarts returns how many of all restarts of a container were within restartWindow. The API has only the total
+// and the last run, which has ended within the window.
+func estimateRestarts(now time.Time, pod *corev1.Pod, total int32, last *corev1.ContainerStateTerminated) float64 {
+	// A static pod keeps its total when it is created again, so that may be from a much longer time.
+	exitedBeforePod := last.FinishedAt.Before(&pod.CreationTimestamp)
+	startedBeforeWindow := hasStarted(last) && now.Sub(last.StartedAt.Time) > restartWindow
+	if exitedBeforePod || startedBeforeWindow {
+		return 1
+	}
+	age := max(now.Sub(pod.CreationTimestamp.Time), restartWindow)
+	return max(1, float64(total)*restartWindow.Seconds()/age.Seconds())
+}
+
+// hasStarted is false for a container that has failed to start. The kubelet gives that a start time in 1970.
+func hasStarted(run *corev1.ContainerStateTerminated) bool { return run.StartedAt.Unix() > 0 }
+
 // hasRecovered reports whether a container runs for so long that the reason of its last exit is probably gone.
 func hasRecovered(now time.Time, container corev1.ContainerStatus) bool {
 	current := container.State.Running
@@ -67,7 +81,7 @@ func hasRecovered(now time.Time, container corev1.ContainerStatus) bool {
 		return false
 	}
 	lastRun := last.FinishedAt.Sub(last.StartedAt.Time)
-	if last.StartedAt.Unix() == 0 { // the kubelet reports 1970 for a container that has failed to start
+	if !hasStarted(last) {
 		lastRun = 0
 	}
 	return now.Sub(current.StartedAt.Time) > max(30*time.Second, 2*lastRun)

@@ -68,3 +68,25 @@ func TestRecoveryAfterFailedStart(t *testing.T) {
 		}
 	}
 }
+
+// A static pod whose manifest is moved away and back is new in the API, but keeps the number of its restarts.
+func TestRestartsFromBeforeThePod(t *testing.T) {
+	for name, test := range map[string]struct {
+		podAge     time.Duration
+		lastRun    time.Duration // has ended a minute ago
+		isReported bool
+	}{
+		"has not exited since":        {podAge: 50 * time.Second, lastRun: 3 * time.Minute},
+		"exited once, an hour later":  {podAge: time.Hour, lastRun: 59 * time.Minute},
+		"exited again after a minute": {podAge: time.Hour, lastRun: time.Minute, isReported: true},
+	} {
+		container := recoveringContainer(test.lastRun, time.Minute)
+		container.RestartCount = 30
+		pod := newPod(ago(test.podAge), corev1.ConditionTrue, container)
+		c := &checker{settings: *Check.Settings().(*settings)}
+		found := c.restartRule(now, nil).findProblem(now, pod, container)
+		if (found != nil) != test.isReported {
+			t.Errorf("%s: found %+v", name, found)
+		}
+	}
+}
