@@ -60,7 +60,7 @@ func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container co
 // estimateRestarts returns how many of all restarts of a container were within restartWindow. The API has only the total
 // and the last run, which has ended within the window.
 func estimateRestarts(now time.Time, pod *corev1.Pod, total int32, last *corev1.ContainerStateTerminated) float64 {
-	// A static pod keeps its total when it is created again, so that may be from a much longer time.
+	// A static pod that is created again may keep its total, which is then from a much longer time than its age.
 	exitedBeforePod := last.FinishedAt.Before(&pod.CreationTimestamp)
 	startedBeforeWindow := hasStarted(last) && now.Sub(last.StartedAt.Time) > restartWindow
 	if exitedBeforePod || startedBeforeWindow {

@@ -69,7 +69,8 @@ func TestRecoveryAfterFailedStart(t *testing.T) {
 	}
 }
 
-// A static pod whose manifest is moved away and back is new in the API, but keeps the number of its restarts.
+// A static pod whose manifest is moved away and back is new in the API. If the kubelet has restarted in between, the pod
+// may keep the number of its restarts.
 func TestRestartsFromBeforeThePod(t *testing.T) {
 	for name, test := range map[string]struct {
 		podAge     time.Duration
