@@ -37,7 +37,7 @@ var isolated = map[string]string{
 	"docker":   "Cannot connect to the Docker daemon",
 	"etcdctl":  "context deadline exceeded|no such file or directory",
 	"ip":       "Network is unreachable",
-	"kubectl":  "network is unreachable|was refused|NAME.yaml. does not exist|enter Username", // it has no credentials
+	"kubectl":  "network is unreachable|was refused|NAME.yaml. does not exist|enter Username|admin.conf: no such file", // it has no credentials
 	"nft":      "No such file or directory",
 	"openssl":  "No such file or directory",
 	"promtool": "no error",
