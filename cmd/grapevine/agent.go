@@ -105,7 +105,7 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	flags.StringVar(&cfg.Mesh.Bind, "mesh.bind", ":7996", "Address at which agents find each other, TCP and UDP.")
 	flags.StringVar(&cfg.Mesh.Transport, "mesh.exchange", ":7997", "Address for the data of other nodes, TCP.")
 	flags.StringVar(&cfg.Mesh.Advertise, "mesh.advertise", "", "Host or host:port at which other nodes reach --mesh.bind. Default: detected.")
-	nodesFlag(flags, &cfg.Mesh.Join, "mesh.join", "Any other node, through which this one finds all: host, or host:port of its --mesh.bind; repeatable.")
+	namesFlag(flags, &cfg.Mesh.Join, splitHosts, "mesh.join", "Any other node, through which this one finds all: host, or host:port of its --mesh.bind; repeatable.")
 	flags.StringVar(&cfg.MeshService, "mesh.join-service", "", "NAMESPACE/NAME of the agents' Service in Kubernetes: the agent asks the API server for their addresses if --mesh.join leads to none.")
 	flags.StringVar(&cfg.Mesh.Cluster, "mesh.cluster", "grapevine", "Name of the cluster. Nodes of other clusters are refused.")
 	flags.StringVar(&cfg.Mesh.SecretFile, "mesh.key-file", "", "File with the key of the mesh, the same for all nodes: grapevine keygen prints it. If it has several lines, the first key is used and all are accepted. Reloaded when it changes.")

@@ -22,6 +22,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/logging"
+	"github.com/grapevine-mesh/grapevine/internal/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/screen"
 	"github.com/grapevine-mesh/grapevine/internal/text"
@@ -83,7 +84,7 @@ func checkNames() (names []string) {
 }
 
 func (o *checkOptions) setNames(cmd *cobra.Command, names []string) error {
-	o.names = splitNames(strings.Join(names, " "))
+	o.names = namelist.Split(strings.Join(names, " "))
 	if len(o.names) == 0 {
 		o.names = names // an empty argument does not stand for all checks
 	}

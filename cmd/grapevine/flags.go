@@ -13,7 +13,6 @@ import (
 
 	"github.com/alecthomas/units"
 	"github.com/prometheus/common/config"
-	"github.com/prometheus/common/model"
 	"github.com/prometheus/common/version"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -139,38 +138,6 @@ func parseAgentURL(text string) (*url.URL, error) {
 		port = webPort
 	}
 	return parseURL("http://" + net.JoinHostPort(host, port))
-}
-
-// nodesFlag makes a flag take host or host:port, and lets it be repeated. It also accepts what people
-// write instead: a list, and URLs.
-func nodesFlag(flags *pflag.FlagSet, target *[]string, name, usage string) {
-	parsedFlag(flags, name, "", usage, func(text string) error {
-		for _, node := range splitNames(text) {
-			if _, address, isURL := strings.Cut(node, "://"); isURL {
-				node, _, _ = strings.Cut(address, "/")
-			}
-			if node != "" {
-				*target = append(*target, node)
-			}
-		}
-		return nil
-	})
-}
-
-// labelsFlag makes a flag take NAME=VALUE, and lets it be repeated.
-func labelsFlag(flags *pflag.FlagSet, target *model.LabelSet, name, usage string) {
-	labels := model.LabelSet{}
-	*target = labels
-	parsedFlag(flags, name, "", usage, func(text string) error {
-		for _, written := range splitLabels(text) {
-			label, value, ok := strings.Cut(written, "=")
-			if !ok || !model.LegacyValidation.IsValidLabelName(label) {
-				return fmt.Errorf("%q is not a label such as cluster=paris", written)
-			}
-			labels[model.LabelName(label)] = model.LabelValue(value)
-		}
-		return nil
-	})
 }
 
 // httpClientFlag makes a flag take a file with credentials and TLS, in the format of

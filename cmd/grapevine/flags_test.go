@@ -27,7 +27,7 @@ func TestNodesToJoin(t *testing.T) {
 	} {
 		flags := pflag.NewFlagSet("test", pflag.ContinueOnError)
 		var nodes []string
-		nodesFlag(flags, &nodes, "join", "")
+		namesFlag(flags, &nodes, splitHosts, "join", "")
 		if err := flags.Parse(test.args); err != nil || !slices.Equal(nodes, test.want) {
 			t.Errorf("%s: got %q, %v; want %q", name, nodes, err, test.want)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/internal/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/pki"
 )
 
@@ -85,7 +86,7 @@ func keygenCertCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "Directory of the authority; the certificate is written there too.")
 	cmd.Flags().StringVar(&node, "node", "", "The node's name, as in --node.name.")
-	namesFlag(cmd.Flags(), &hosts, "host", "A further name or address for the certificate; repeatable.")
+	namesFlag(cmd.Flags(), &hosts, namelist.Split, "host", "A further name or address for the certificate; repeatable.")
 	durationFlag(cmd.Flags(), &valid, "valid", "8760h", "How long it is valid.")
 	requireFlags(cmd, "dir", "node")
 	return cmd

@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/logging"
+	"github.com/grapevine-mesh/grapevine/internal/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/smoke"
 )
@@ -55,9 +56,9 @@ func (o *smokeOptions) addFlags(cmd *cobra.Command) {
 	flags.StringVar(&s.Namespace, "namespace", s.Namespace, "For the pods; created if it is missing.")
 	flags.StringVar(&s.Image, "image", s.Image, "Image with grapevine at /grapevine; grapevine image prints one.")
 	flags.StringVar(&s.PullPolicy, "pull-policy", s.PullPolicy, "IfNotPresent, Never or Always. localhost/grapevine is never pulled.")
-	namesFlag(flags, &s.PullSecrets, "pull-secret", "Secret in the namespace, for a private registry; repeatable.")
+	namesFlag(flags, &s.PullSecrets, namelist.Split, "pull-secret", "Secret in the namespace, for a private registry; repeatable.")
 	flags.StringVar(&s.PriorityClass, "priority-class", "", "Priority class of the pods. Default: the cluster's.")
-	namesFlag(flags, &o.nodes, "node", "Node to use; repeatable. Default: any two.")
+	namesFlag(flags, &o.nodes, namelist.SplitNodes, "node", "Node to use; repeatable. Default: any two.")
 	flags.BoolVar(&s.Steps.DNS, "dns", true, "Test whether pods can resolve the name of a service.")
 	flags.BoolVar(&s.Steps.API, "api", true, "Test whether pods reach the API server.")
 	flags.BoolVar(&s.Steps.Policy, "policy", false, "Test whether a NetworkPolicy is enforced.")

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/common/model"
 	"github.com/spf13/pflag"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
@@ -23,6 +24,10 @@ func TestListsOfURLs(t *testing.T) {
 		"http://a/x , https://b/y,":                             both,
 		"http://a/x?tags=c,d":                                   "[http://a/x?tags=c,d]",
 		"# none yet":                                            "[]",
+		"http://a/my hook":                                      "[http://a/my%20hook]",
+		" http://a/b, c;d \r\nhttp://a/x https://b/y":           "[http://a/b,%20c;d http://a/x https://b/y]",
+		"http://a/x?from=b,ftp://c":                             "[http://a/x?from=b,ftp://c]",
+		"http://a b":                                            errNoURL.Error(),
 		"http://a/x\n\nb/secret":                                "line 3: " + errNoURL.Error(),
 	} {
 		flags := pflag.NewFlagSet("test", pflag.ContinueOnError)
@@ -40,9 +45,37 @@ func TestListsOfURLs(t *testing.T) {
 }
 
 func TestListsOfAgents(t *testing.T) {
-	urls, err := parseAgentURLs("a, fd00::1,http://b,https://u:p,w@c,")
-	if want := "[http://a:9797 http://[fd00::1]:9797 http://b https://u:p,w@c]"; fmt.Sprint(urls) != want {
-		t.Errorf("got %v, %v, want %s", urls, err, want)
+	for list, want := range map[string]string{
+		"a, fd00::1,http://b,https://u:p,w@c,": "[http://a:9797 http://[fd00::1]:9797 http://b https://u:p,w@c]",
+		"http://proxy/rack 1/a":                "[http://proxy/rack%201/a]",
+		"http://proxy/agents;node=a/":          "[http://proxy/agents;node=a/]",
+	} {
+		if urls, err := parseAgentURLs(list); fmt.Sprint(urls) != want {
+			t.Errorf("%q: got %v, %v, want %s", list, urls, err, want)
+		}
+	}
+}
+
+func TestListsOfLabels(t *testing.T) {
+	for list, want := range map[string]string{
+		"a=1, b=2":                    `{a="1", b="2"}`,
+		"site=Paris, France":          `{site="Paris, France"}`,
+		"owner=cn=a,ou=b":             `{owner="cn=a,ou=b"}`,
+		"cluster=paris,k8s.io/zone=a": `{cluster="paris,k8s.io/zone=a"}`,
+		"a=1,b=2 =3":                  `{a="1,b=2 =3"}`,
+		"k8s.io/zone=a,cluster=paris": `"k8s.io/zone=a" is not a label such as cluster=paris`,
+	} {
+		flags := pflag.NewFlagSet("test", pflag.ContinueOnError)
+		var labels model.LabelSet
+		labelsFlag(flags, &labels, "label", "")
+		err := flags.Lookup("label").Value.Set(list)
+		got := labels.String()
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%q: got %s, want %s", list, got, want)
+		}
 	}
 }
 
