@@ -3,10 +3,12 @@
 package canstop
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -23,18 +25,23 @@ const (
 	maxNamed = 5   // nodes in a sentence
 )
 
-// ParseQuestion reads what a user has written. Each value may be a list with commas.
+// ParseQuestion reads what a user has written. Each value may be a list.
 func ParseQuestion(nodes, accept []string) (q Question, _ error) {
-	for _, name := range splitLists(nodes) {
+	q.Nodes = distinct(namelist.SplitNodes(strings.Join(nodes, "\n")))
+	// An empty value, as of a variable that is not set, must not lead to an answer about other nodes.
+	onlySeparators := len(nodes) > 0 && len(q.Nodes) == 0
+	if onlySeparators || slices.ContainsFunc(nodes, isBlank) {
+		return q, errors.New(`"" is not the name of a node`)
+	}
+	for _, name := range q.Nodes {
 		if name == "" || len(name) > maxName {
 			return q, fmt.Errorf("%q is not the name of a node", text.Clip(name, 40))
 		}
-		q.Nodes = append(q.Nodes, name)
 	}
 	if len(q.Nodes) > maxNodes {
 		return q, fmt.Errorf("%d nodes are too many: ask about at most %d", len(q.Nodes), maxNodes)
 	}
-	for _, word := range splitLists(accept) {
+	for _, word := range distinct(namelist.Split(strings.Join(accept, "\n"))) {
 		if !Kind(word).isAcceptable() {
 			return q, fmt.Errorf("cannot accept %q: only %s and %s", text.Clip(word, 40), ControlPlaneOutage, DNSOutage)
 		}
@@ -43,12 +50,7 @@ func ParseQuestion(nodes, accept []string) (q Question, _ error) {
 	return q, nil
 }
 
-func splitLists(lists []string) []string {
-	if len(lists) == 0 {
-		return nil
-	}
-	return distinct(strings.Split(strings.Join(lists, ","), ","))
-}
+func isBlank(value string) bool { return strings.TrimSpace(value) == "" }
 
 func distinct(words []string) []string { return slices.Compact(slices.Sorted(slices.Values(words))) }
 

@@ -181,12 +181,16 @@ func TestJudge(t *testing.T) {
 }
 
 func TestParseQuestion(t *testing.T) {
-	q, err := ParseQuestion([]string{"b,a", "b"}, []string{"dns-outage"})
-	if err != nil || !slices.Equal(q.Nodes, []string{"a", "b"}) || !slices.Equal(q.Accept, []Kind{DNSOutage}) {
-		t.Errorf("got %v, %v", q, err)
+	for _, nodes := range [][]string{{"b,a", "b"}, {"a, b"}, {"a b"}, {"a", ",", "b"}, {"a # first", "b"}, {"node/a\r\nnode/b\n", "a"}} {
+		q, err := ParseQuestion(nodes, []string{"dns-outage, control-plane-outage"})
+		if err != nil || !slices.Equal(q.Nodes, []string{"a", "b"}) || !slices.Equal(q.Accept, []Kind{ControlPlaneOutage, DNSOutage}) {
+			t.Errorf("%q: got %v, %v", nodes, q, err)
+		}
 	}
-	if _, err := ParseQuestion([]string{""}, nil); err == nil {
-		t.Error("an empty name, as of a variable that is not set, is accepted")
+	for _, nodes := range [][]string{{""}, {"a", " "}, {","}, {"# a"}, {"node/"}} {
+		if q, err := ParseQuestion(nodes, nil); err == nil {
+			t.Errorf("%q lacks a name, but is read as %q", nodes, q.Nodes)
+		}
 	}
 	if _, err := ParseQuestion(nil, []string{"quorum"}); err == nil {
 		t.Error("the loss of the quorum is accepted")

@@ -60,8 +60,8 @@ func (o *canStopOptions) setNodes(cmd *cobra.Command, args []string) error {
 			return unexpectedArg(cmd, arg)
 		}
 	}
-	o.nodes = args
-	_, err := canstop.ParseQuestion(o.nodes, o.accept)
+	question, err := canstop.ParseQuestion(args, o.accept)
+	o.nodes = question.Nodes // agents of version 0.3.0 read only lists with commas
 	return err
 }
 

@@ -29,7 +29,6 @@ func TestCanStop(t *testing.T) {
 		"the time is over":        {[]string{"--url", no.URL, "--wait=1ms", "-o", "json"}, 1, `"can_stop": false`},
 		"a dead agent is skipped": {[]string{"n1", "--url", reserveClosedPort(t), "--url", yes}, 0, "YES"},
 		"which node is not clear": {[]string{"--url", yes, "--url", no.URL}, 3, "name the nodes"},
-		"an old agent":            {[]string{"--url", startFakeAgent(t, web.StatusPath, nil)}, 3, "upgrade it"},
 		"another program":         {[]string{"--url", startFakeAgent(t, web.CanStopPath, struct{}{})}, 3, "neither yes nor no"},
 		"an empty name":           {[]string{"", "--url", yes}, 3, "not the name of a node"},
 	} {
@@ -39,5 +38,16 @@ func TestCanStop(t *testing.T) {
 				t.Errorf("exit code %d, printed\n%s%s\nwant %+v", code, stdout, stderr, test)
 			}
 		})
+	}
+}
+
+// Agents of version 0.3.0 need plain names.
+func TestCanStopSendsNames(t *testing.T) {
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = json.NewEncoder(w).Encode(canstop.Answer{CanStop: true, Nodes: r.URL.Query()["node"]})
+	}))
+	t.Cleanup(agent.Close)
+	if code, stdout, stderr := runProgram(t, "can-stop", "node/n5\n n6,", "--url", agent.URL); code != 0 || stdout != "YES: n5 and n6 may go down\n" {
+		t.Errorf("exit code %d, printed\n%s%s", code, stdout, stderr)
 	}
 }
