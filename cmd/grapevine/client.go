@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
@@ -157,7 +158,7 @@ func (c *client) request(ctx context.Context, agent *url.URL, method, path strin
 		return fmt.Errorf("the agent at %s expects TLS: give --url=https://%s, and --http.config.file with its authority and your password, in the form of Prometheus' HTTP client configuration", agent.Redacted(), agent.Host)
 	case response.StatusCode == http.StatusUnauthorized:
 		return fmt.Errorf("the agent at %s expects a password: give --http.config.file with it, in the form of Prometheus' HTTP client configuration", agent.Redacted())
-	case response.StatusCode == http.StatusNotFound && c.readsRefusals:
+	case isUnknownCommand(path, response.StatusCode, body):
 		return fmt.Errorf("the agent at %s does not know this command: upgrade it", agent.Redacted())
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("the agent at %s answers %s: %s", agent.Redacted(), response.Status, text.Clip(string(body), 300))
@@ -166,6 +167,16 @@ func (c *client) request(ctx context.Context, agent *url.URL, method, path strin
 		return unreachable(fmt.Errorf("this is not a grapevine agent: %w", err))
 	}
 	return nil
+}
+
+// pathsOfAllVersions are known to every agent. A server that does not know them is no agent.
+var pathsOfAllVersions = []string{web.StatusPath, web.HistoryPath, web.ForgetPath}
+
+// isUnknownCommand reports whether a response is that of an agent that is older than the requested path.
+func isUnknownCommand(path string, code int, body []byte) bool {
+	path, _, _ = strings.Cut(path, "?")
+	hasNoRoute := code == http.StatusNotFound && string(body) == "404 page not found\n"
+	return hasNoRoute && !slices.Contains(pathsOfAllVersions, path)
 }
 
 // withConnectTimeout ends a request that has no connection after requestTimeout. So a dead node is skipped

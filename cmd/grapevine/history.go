@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -77,6 +78,15 @@ func (o *historyOptions) parameters() url.Values {
 	return parameters
 }
 
+// checkAgentKnowsTimes fails for an agent that would ignore --from and --to, and answer about another time. Such an
+// agent does not know the path of changes either.
+func (o *historyOptions) checkAgentKnowsTimes(ctx context.Context) error {
+	if o.file != "" || o.query.From.IsZero() {
+		return nil
+	}
+	return o.ask(ctx, http.MethodGet, web.ChangesPath+"?since=1s", func([]byte) error { return nil })
+}
+
 func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, error) {
 	if strings.ContainsAny(o.query.Node+o.query.Check, ",;") {
 		return 0, errors.New("--node and --check take one name, not a list")
@@ -86,6 +96,9 @@ func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 		if !q.From.Before(q.To) {
 			return 0, errors.New("--from must be before --to")
 		}
+	}
+	if err := o.checkAgentKnowsTimes(ctx); err != nil {
+		return o.reportNoAnswer(stdout, stderr, err)
 	}
 	var events []history.Event
 	if o.file != "" {
