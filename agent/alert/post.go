@@ -16,6 +16,7 @@ import (
 // Failure says why a receiver has not accepted a request. It has no secrets of the URL.
 type Failure struct {
 	Reason     string        // such as "404 Not Found" or "connection refused"
+	Code       int           // of the response; 0 if there was none
 	Answer     string        // what the receiver wrote; may be empty
 	RetryAfter time.Duration // set if the receiver limits the rate of requests
 }
@@ -43,6 +44,7 @@ func Post(ctx context.Context, client *http.Client, to *url.URL, header http.Hea
 	}
 	failure := &Failure{
 		Reason: fmt.Sprintf("%d %s", answer.Code, http.StatusText(answer.Code)),
+		Code:   answer.Code,
 		Answer: text.Clip(hideSecrets(answer.Reason, to), maxText),
 	}
 	if answer.Code == http.StatusTooManyRequests {

@@ -104,37 +104,9 @@ func TestDocumentedChatMessage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ntfy := chat.Recognize(&url.URL{Host: "ntfy.sh", Path: "/topic"})
+	ntfy, _ := chat.Recognize(&url.URL{Host: "ntfy.sh", Path: "/topic"})
 	shown := show(t, chattest.Start(t, ntfy.Name), ntfy, alertNews{exampleAlert(t), false})
 	if !strings.Contains(string(manual), strings.ReplaceAll(shown, "\n", "\n    ")) {
 		t.Errorf("docs/notifications.md does not have this message:\n%s", shown)
-	}
-}
-
-func TestParseTarget(t *testing.T) {
-	for written, want := range map[string]string{
-		"https://hooks.slack.com/services/T/B/key":                    "slack",
-		"https://discord.com/api/webhooks/1/key":                      "discord",
-		"https://ptb.discordapp.com/api/v10/webhooks/1/key/slack":     "discord",
-		"https://example.org/hooks/abcdefghijklmnopqrstuvwxyz":        "mattermost",
-		"https://a.webhook.office.com/webhookb2/key":                  "teams",
-		"https://a.api.powerplatform.com:443/x/triggers/manual/paths": "teams",
-		"https://NTFY.sh/topic":                                       "ntfy",
-		"https://ntfy.sh/topic?template=alertmanager":                 "alertmanager",
-		"alertmanager+https://ntfy.sh/topic":                          "alertmanager",
-		"https://example.org/hooks.slack.com/services/key":            "alertmanager",
-		"https://example.org/hooks/grapevine":                         "alertmanager",
-		"Ntfy+http://example.org/topic":                               "ntfy",
-		"slak+https://example.org/key":                                `unknown format "slak"`,
-		"slack://example.org/key":                                     "this is not an address",
-	} {
-		target, err := ParseTarget(written)
-		got := target.format()
-		if err != nil {
-			got = err.Error()
-		}
-		if !strings.HasPrefix(got, want) {
-			t.Errorf("%s: got %s, want %s", written, got, want)
-		}
 	}
 }

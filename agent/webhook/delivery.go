@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 	"errors"
+	"net/http"
 	"sync"
 	"time"
 
@@ -51,7 +52,10 @@ func (d *deliveryState) noteOtherSuccess() {
 
 // deliver sends a message, and records whether the receiver has accepted it.
 func (r *receiver) deliver(ctx context.Context, news []alertNews, from alert.Origin) error {
-	err := r.post(ctx, r.encode(news, from))
+	err := r.post(ctx, r.encode(news, from, len(news)))
+	if r.IsGuess && isTooLarge(err) { // a chat limits the size of a request, including the fields that it ignores
+		err = r.post(ctx, r.encode(news, from, 1))
+	}
 	if ctx.Err() != nil {
 		return ctx.Err() // this says nothing about the receiver
 	}
@@ -63,6 +67,11 @@ func (r *receiver) deliver(ctx context.Context, news []alertNews, from alert.Ori
 	}
 	r.state = deliveryState{acceptedAt: time.Now()}
 	return nil
+}
+
+func isTooLarge(err error) bool {
+	failure, ok := errors.AsType[*alert.Failure](err)
+	return ok && failure.Code == http.StatusRequestEntityTooLarge
 }
 
 // post keeps to the rate limit of the receiver.

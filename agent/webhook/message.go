@@ -71,6 +71,13 @@ func newMessage(alerts []alertNews, from alert.Origin) message {
 	return m
 }
 
+// truncate leaves out alerts, as max_alerts of Alertmanager does.
+func (m message) truncate(maxAlerts int) message {
+	m.TruncatedAlerts = max(len(m.Alerts)-maxAlerts, 0)
+	m.Alerts = m.Alerts[:len(m.Alerts)-m.TruncatedAlerts]
+	return m
+}
+
 // keepCommon removes from common what another set does not have.
 func keepCommon(common, other model.LabelSet) {
 	maps.DeleteFunc(common, func(name model.LabelName, value model.LabelValue) bool { return other[name] != value })

@@ -1,9 +1,11 @@
 package webhook
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/alert"
@@ -14,6 +16,8 @@ import (
 type Target struct {
 	URL  *url.URL
 	Chat *chat.Format // nil: the JSON that Alertmanager sends
+	// IsGuess is set if the receiver may be that chat or a program of the user. It gets one body with both formats.
+	IsGuess bool
 }
 
 // defaultFormat is the name of the format for receivers that are no chat.
@@ -34,7 +38,8 @@ func ParseTarget(written string) (Target, error) {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return Target{}, errNoTarget
 	case !hasFormat:
-		return Target{URL: u, Chat: chat.Recognize(u)}, nil
+		recognized, isGuess := chat.Recognize(u)
+		return Target{URL: u, Chat: recognized, IsGuess: isGuess}, nil
 	case format == defaultFormat:
 		return Target{URL: u}, nil
 	}
@@ -52,16 +57,30 @@ var errNoTarget = errors.New("this is not an address like https://example.org/al
 
 // format returns the name of the format.
 func (t Target) format() string {
-	if t.Chat == nil {
+	switch {
+	case t.Chat == nil:
 		return defaultFormat
+	case t.IsGuess:
+		return t.Chat.Name + " and " + defaultFormat
 	}
 	return t.Chat.Name
 }
 
-// encode returns the request with the message about the alerts of one cause.
-func (t Target) encode(news []alertNews, from alert.Origin) chat.Request {
+// encode returns the request with the message about the alerts of one cause. The format of Alertmanager lists at most
+// maxAlerts of them.
+func (t Target) encode(news []alertNews, from alert.Origin, maxAlerts int) chat.Request {
+	forPrograms := chat.NewJSONRequest(*t.URL, newMessage(news, from).truncate(maxAlerts))
 	if t.Chat == nil {
-		return chat.NewJSONRequest(*t.URL, newMessage(news, from))
+		return forPrograms
 	}
-	return t.Chat.Encode(newChatMessage(news, from), *t.URL)
+	request := t.Chat.Encode(newChatMessage(news, from), *t.URL)
+	if t.IsGuess {
+		request.Body = joinObjects(forPrograms.Body, request.Body)
+	}
+	return request
+}
+
+// joinObjects returns a JSON object with the fields of two others. Both have fields, and none in common.
+func joinObjects(a, b []byte) []byte {
+	return slices.Concat(bytes.TrimSuffix(a, []byte("}")), []byte(","), bytes.TrimPrefix(b, []byte("{")))
 }

@@ -16,8 +16,11 @@ type Format struct {
 	// Encode returns the request that posts a message to a webhook.
 	Encode func(m *Message, to url.URL) Request
 
-	// knownURLs matches the host and path of webhooks that belong to the service.
+	// knownURLs matches the host and path of webhooks that belong to the service. It may be nil.
 	knownURLs *regexp.Regexp
+	// likelyURLs matches those that may also belong to a program of the user. It may be nil. If it is not, the body
+	// of a request is a JSON object, and the service ignores unknown fields.
+	likelyURLs *regexp.Regexp
 }
 
 // Request is a POST request.
@@ -30,17 +33,20 @@ type Request struct {
 // Formats has all formats.
 var Formats = []*Format{slack, mattermost, discord, teams, ntfy}
 
-// Recognize returns the format of a well-known service, or nil.
-func Recognize(u *url.URL) *Format {
+// Recognize returns the format of a well-known service, or nil. If that is a guess, the URL may also lead to a program
+// of the user.
+func Recognize(u *url.URL) (_ *Format, isGuess bool) {
 	if hasNtfyTemplate(u) {
-		return nil
+		return nil, false
 	}
+	address := strings.ToLower(u.Hostname()) + u.Path
+	matches := func(urls *regexp.Regexp) bool { return urls != nil && urls.MatchString(address) }
 	for _, f := range Formats {
-		if f.knownURLs.MatchString(strings.ToLower(u.Hostname()) + u.Path) {
-			return f
+		if matches(f.knownURLs) || matches(f.likelyURLs) {
+			return f, !matches(f.knownURLs)
 		}
 	}
-	return nil
+	return nil, false
 }
 
 // NewJSONRequest returns a request whose body is the content as JSON.

@@ -16,8 +16,8 @@ var slack = &Format{
 
 // mattermost accepts the requests of Slack, but reads their text as standard Markdown.
 var mattermost = &Format{
-	Name:      "mattermost",
-	knownURLs: regexp.MustCompile(`/hooks/[a-z0-9]{26}$`),
+	Name:       "mattermost",
+	likelyURLs: regexp.MustCompile(`/hooks/[a-z0-9]{26}$`),
 	Encode: func(m *Message, to url.URL) Request {
 		return NewJSONRequest(to, slackMessage{Text: m.fit(maxSlackText, mattermostMarkup.render)})
 	},

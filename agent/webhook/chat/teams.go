@@ -11,7 +11,9 @@ import (
 
 var teams = &Format{
 	Name:      "teams",
-	knownURLs: regexp.MustCompile(`^[^/]+\.(webhook\.office\.com/|(api\.powerplatform|logic\.azure)\.com/.*/triggers/manual/)`),
+	knownURLs: regexp.MustCompile(`^[^/]+\.webhook\.office\.com/`),
+	// Every workflow with an HTTP trigger has such a URL, whatever it does with the request.
+	likelyURLs: regexp.MustCompile(`^[^/]+\.(api\.powerplatform|logic\.azure)\.com/.*/triggers/manual/`),
 	Encode: func(m *Message, to url.URL) Request {
 		return NewJSONRequest(to, json.RawMessage(m.fit(maxTeamsBody, renderTeams)))
 	},
