@@ -7,12 +7,10 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/mask"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
@@ -99,8 +97,7 @@ func readFile(files nodefiles.Files, key change.Key, known item) (item, error) {
 	settings, isValid := parseSettings(key, content)
 	file := item{Digest: digest(content), Summary: "edited", Settings: settings, Invalid: !isValid, Changed: changeTime(info)}
 	if key.Kind == change.KubeletFile || key.Kind == change.RuntimeFile {
-		// It is too short to confirm a guess of a password that the mask has missed.
-		file.Checksum = digest(mask.Secrets(strings.TrimSpace(content)))[:4]
+		file.Checksum = checksum(content)
 	}
 	return file, nil
 }
