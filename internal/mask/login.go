@@ -1,0 +1,65 @@
+package mask
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	// addressEnd matches what ends an address: a space, a quote, the digest of an image, or the next URL of a list.
+	addressEnd = regexp.MustCompile(`[\s"]|@sha\d{3}:|[,;]\w+://`)
+
+	port       = regexp.MustCompile(`^\d{1,5}[/?,):]`)
+	restOfIPv6 = regexp.MustCompile(`^[[:xdigit:]:]*\](?:[:/]|$)`)
+	// server matches a host with a port or a path, which an email address does not have.
+	server = regexp.MustCompile(`^[\w.-]+(?::\d|/|\()`)
+	// notHost matches what follows the @ in the name of a systemd unit or of a Go module.
+	notHost = regexp.MustCompile(`^(?:v\d+\.|[\w.-]*\.(?:service|socket|timer|slice)\b)`)
+	// beforeAccount matches what precedes a colon in the name of an account, such as User "oidc:ana@example.org".
+	beforeAccount = regexp.MustCompile(`(?i)(?:\b(?:user(?:name)?|group)[ =:]\\*"[\w:-]*|\b(?:user(?:name)?|e?mail(?:to)?|oidc|system|context)(?::[\w-]+)*)$`)
+)
+
+// findLogins finds the password of user:password@host, with or without a scheme: in URLs, addresses of proxies and
+// databases, and names of images.
+func findLogins(s string) (found []span) {
+	if !strings.Contains(s, "@") {
+		return nil
+	}
+	from := 0
+	for _, end := range append(addressEnd.FindAllStringIndex(s, -1), []int{len(s)}) {
+		if password, ok := findPassword(s, span{from, end[0]}); ok {
+			found = append(found, password)
+		}
+		from = min(end[0]+1, len(s))
+	}
+	return found
+}
+
+// findPassword looks in one address. A password may contain any character, so it reaches to the last @.
+func findPassword(s string, address span) (span, bool) {
+	at := address.from + strings.LastIndex(s[address.from:address.to], "@")
+	for colon := address.from; colon < at-1; colon++ {
+		if s[colon] == ':' && isLogin(nearEnd(s[:colon]), nearStart(s[colon+1:at]), nearStart(s[at+1:address.to])) {
+			return span{colon + 1, at}, true
+		}
+	}
+	return span{}, false
+}
+
+// isLogin judges the three parts of before:password@host.
+func isLogin(before, password, host string) bool {
+	user := lastName(before)
+	isAfterHost := strings.Contains(user, ".") || strings.HasSuffix(before, "]") || user == "localhost" || !strings.ContainsAny(host, ".:")
+	isPort := isAfterHost && port.MatchString(password)
+	if isPort || strings.HasPrefix(password, "//") || restOfIPv6.MatchString(password) {
+		return false
+	}
+	if hasScheme := strings.HasSuffix(before[:strings.LastIndex(before, "/")+1], "://"); hasScheme {
+		return true
+	}
+	isPath := strings.HasPrefix(password, "/") || strings.HasPrefix(password, `\/`)
+	if user == "" || host == "" || isPath || notHost.MatchString(host) {
+		return false
+	}
+	return server.MatchString(host) || !beforeAccount.MatchString(before)
+}

@@ -1,0 +1,61 @@
+package mask
+
+import (
+	"regexp"
+	"strings"
+)
+
+// commonWords are those with which errors begin, and those that follow a flag in a sentence. Each has a space on both
+// sides. Words that people choose as passwords, such as "admin" and "secret", do not belong here.
+const commonWords = " a access account already an and are argument as at attempt auth authentication authorization bad basic " +
+	"be been before both broken but by call can can't cannot certificate changed client config connect connection context corrupt " +
+	"could couldn't create deadline decode denied dial did disabled do does doesn't either empty enabled eof error errors " +
+	"etcdserver exec exit expected expired failed failure fetch field file flag for forbidden format found from get given " +
+	"got has hash have http i/o if illegal in inappropriate incorrect input instead internal into invalid is isn't issuer it its length " +
+	"login lookup lstat malformed may mismatch missing mkdir must needs network never no node not of only open operation " +
+	"option or out parameter parse patch permission please post provided put read read-only refused rejected remote " +
+	"remove removed rename request required requires resource response revoked rpc secrets server service serviceaccounts set should " +
+	"signature specified stat status such that the this timed timeout to token too unable unauthenticated unauthorized " +
+	"unavailable unexpected unknown unset unsupported use used user value was webhook were when which while will with " +
+	"without write wrong "
+
+var (
+	// word matches a word, a name such as kube-system/registry, a status code, a path, or a package such as "x509:".
+	word = regexp.MustCompile(`^(?:\[?[A-Za-z][a-z/-]*[.,;\]]?|(?:[A-Z][a-z]{2,})+|[A-Z]{3,4}|\d{3}|/[a-z]+/\S*|\S+:)$`)
+	// errorName matches a status code, a package or a constant before its message, the next field of a struct, or
+	// the code of an error such as EC2RoleRequestError.
+	errorName = regexp.MustCompile(`^(?:[1-5]\d\d[.,:]?|\[?(?:[a-z][a-z/._-]*\d{0,3}|[A-Z][A-Za-z_]+):|\[?[a-z]+/[a-z/-]+|` +
+		`(?:[A-Z][A-Za-z\d]*)(?:Error|Exception|Denied|Failure|Failed|Expired|Found|Token|Providers|Invalid)[.,:]?|[a-z]+(?:_[a-z]+)*_(?:grant|client|request|token)[.,:]?)$`)
+	englishEnding = regexp.MustCompile(`^[A-Za-z][a-z]{2,9}(?:ed|ing|tion|able)$`)
+)
+
+func isWord(s string) bool           { return len(s) == len(nearStart(s)) && word.MatchString(s) }
+func namesError(s string) bool       { return errorName.MatchString(nearStart(s)) }
+func hasEnglishEnding(s string) bool { return englishEnding.MatchString(s) }
+
+func isCommonWord(s string) bool {
+	s = strings.Trim(nearStart(s), ".,:;()[]")
+	return s != "" && strings.Contains(commonWords, " "+strings.ToLower(s)+" ")
+}
+
+var (
+	// technicalTerm matches the usual words with digits in the names of settings.
+	technicalTerm = regexp.MustCompile(`(?i)v\d(?:(?:alpha|beta)\d)?|ip[46]|k[038]s|x509|https?\d|sha\d+|tls\d+|oauth2|ec2|s3|l[2-7]|p12|pkcs\d+|\d+[kmg]i\b|\b\d{1,3}\b`)
+	camelCase     = regexp.MustCompile(`[A-Z]*[a-z]+|[A-Z]+`)
+	// gluedValue matches a name to which a value is attached, because "=" or a space is missing.
+	gluedValue = regexp.MustCompile(`(?i:password|passwd|passphrase|token|secret)[a-z]{6,}|(?i:password|passwd|passphrase)[._-]?[A-Za-z]{9,}`)
+)
+
+// IsPlainName reports whether the name of a flag or a setting consists of words. A typo can make a secret a part of
+// a name, as in --passwordWinter77.
+func IsPlainName(name string) bool {
+	const maxFragments = 2
+	rest := technicalTerm.ReplaceAllString(name, "-")
+	fragments := 0
+	for _, part := range camelCase.FindAllString(rest, -1) {
+		if len(part) <= 2 && part != strings.ToLower(part) {
+			fragments++
+		}
+	}
+	return !strings.ContainsAny(rest, "0123456789") && fragments <= maxFragments && !gluedValue.MatchString(name) && Secrets(name) == name
+}
