@@ -96,6 +96,15 @@ func TestOutputOfRealPrograms(t *testing.T) {
 	}
 }
 
+// The level is inside a color.
+func TestColoredLine(t *testing.T) {
+	const log = "\x1b[31mFATA\x1b[0m[0000] giving up \x1b[31mpassword\x1b[0m=Zq7vK2pX \x1b[31muser\x1b[0m=ops\n"
+	got := Find(t.Context(), newNode(t, map[string]string{"/var/log/kubelet.log": log}), fault.KubeletKind, problem(fault.NotRunning))
+	if got == nil || got.Text != "giving up password=*** user=ops" {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestServicesOfTalos(t *testing.T) {
 	files := newNode(t, map[string]string{
 		"/etc/kubernetes/kubelet.yaml":       "kind: KubeletConfiguration",

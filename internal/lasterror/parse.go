@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/go-logfmt/logfmt"
+
+	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 type level int
@@ -66,6 +68,7 @@ func parse(line string) record {
 	if len(line) > maxLine || !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
 		return record{}
 	}
+	line = text.WithoutEscapes(line)
 	if match := klogLine.FindStringSubmatch(line); match != nil {
 		return parseKlog(match[1], match[2], match[3])
 	}
