@@ -158,7 +158,7 @@ func (j *Job) resultsOf(o outcome, now time.Time) map[string]health.Result {
 
 // maskSubject is quick for ordinary subjects, which each run of a healthy node has.
 func maskSubject(subject string) string {
-	if !strings.ContainsAny(subject, "@=") {
+	if !strings.ContainsAny(subject, "@=%") {
 		return subject
 	}
 	return mask.Secrets(subject)

@@ -219,7 +219,7 @@ func TestCheck(t *testing.T) {
 func TestCheckPrintsOneLineForEachResult(t *testing.T) {
 	config := "--config.file=" + writeFile(t, "grapevine.yml", `checks: {disk: {paths: ["/no\e[31mred\nline"]}}`)
 	_, stdout, _ := runProgram(t, "check", "disk", "--path.rootfs="+t.TempDir(), config)
-	if strings.Contains(stdout, "\x1b") || strings.Contains(stdout, "\nline") || !strings.Contains(stdout, "/no [31mred line") {
+	if strings.Contains(stdout, "\x1b") || strings.Contains(stdout, "\nline") || !strings.Contains(stdout, "/nored line") {
 		t.Errorf("printed\n%s", stdout)
 	}
 }

@@ -61,7 +61,7 @@ func (s *script) run(ctx context.Context, r *result) {
 	}
 
 	printed := readOutput(&stdout)
-	message := cmp.Or(text.Clip(printed.message, 250), text.Clip(stderr.String(), 250), "no output")
+	message := cmp.Or(firstWords(printed.message), firstWords(stderr.String()), "no output")
 	if printed.limit != "" {
 		message += " (only the first " + printed.limit + " of the output are read)"
 	}
@@ -72,7 +72,7 @@ func (s *script) run(ctx context.Context, r *result) {
 	case code != 0 && printed.message == "" && hasCarriageReturn(cmd.Path): // env and interpreters complain to stderr
 		r.Unknown("was not run: %s", describeFirstLine(cmd.Path))
 	case code == 0:
-		r.Note("%s", mask.Secrets(message)) // the agent masks only results that are not OK
+		r.Note("%s", message)
 		s.judgePerfdata(r, printed)
 	case code == 1 || code == 2:
 		status := health.Status(code)
@@ -83,6 +83,12 @@ func (s *script) run(ctx context.Context, r *result) {
 	default:
 		r.Unknown("ended with %s: %s", describeEnd(cmd.ProcessState), message)
 	}
+}
+
+// firstWords masks before it shortens: the beginning of a secret may not show what it is, and the agent masks only
+// results that are not OK.
+func firstWords(output string) string {
+	return text.Clip(mask.Secrets(text.Clip(output, 2048)), 250)
 }
 
 func (s *script) newCommand(ctx context.Context, node string) *exec.Cmd {

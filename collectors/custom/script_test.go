@@ -25,13 +25,14 @@ func TestScript(t *testing.T) {
 		"echo 'RAID CRITICAL - sdb failed'; exit 2":     {health.Critical, "mine reports critical: RAID CRITICAL - sdb failed"},
 		"echo 'no controller'; exit 3":                  {health.Unknown, "mine reports unknown: no controller"},
 		"echo reached https://a:hunter2@db":             {health.OK, "https://a:***@db"},
+		"printf '%0238d svc:hunter2@db:5432'":           {health.OK, "0 svc:***"},
 		"printf 'x|'; seq -f a%g=1 -s ' ' 65":           {health.OK, "only the first 64 measurements"},
 		"echo text; exit 4":                             {health.Unknown, "ended with exit status 4, which is none of 0 to 3: text"},
 		`printf '\357\273\277RAID OK\r\n'`:              {health.OK, "RAID OK"},
 		"echo trouble >&2; exit 2":                      {health.Critical, "reports critical: trouble"},
 		"exit 1":                                        {health.Warning, "no output"},
 		"kill -SEGV $$":                                 {health.Unknown, "ended with signal: segmentation fault"},
-		`printf 'a\tb\033[31m\377 |x'; exit 1`:          {health.Warning, "warning: a b [31m?"},
+		`printf 'a\tb\033[31m\377 |x'; exit 1`:          {health.Warning, "warning: a b?"},
 		"read line; echo \"got '$line'\"; exit 1":       {health.Warning, "got ''"},        // nothing on stdin
 		`echo "$1/$#"; exit 1`:                          {health.Warning, "a; rm -rf b/2"}, // no shell sees the arguments
 		`echo "$(pwd) $NODE $EXTRA $SECRET."; exit 1`:   {health.Warning, "/ test more ."},
