@@ -214,6 +214,7 @@ func (t *Tracker) load() *state {
 	if err != nil || saved.Version != stateVersion || saved.Items == nil || saved.Repeats == nil {
 		return newState()
 	}
+	saved.maskSecrets()
 	return &saved
 }
 

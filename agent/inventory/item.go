@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/mask"
 )
 
 // item is the state of a thing that can change. Digests never leave the node.
@@ -36,7 +38,7 @@ func digest(content string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-func plainItem(value string) item { return item{Digest: digest(value), Value: value} }
+func plainItem(value string) item { return item{Digest: digest(value), Value: mask.Secrets(value)} }
 
 // maxNamed is how many settings the description of a change names.
 const maxNamed = 3
@@ -44,6 +46,8 @@ const maxNamed = 3
 // describe says how an item has changed.
 func describe(before, after item) string {
 	switch {
+	case after.Value != "" && after.Value == before.Value:
+		return "password changed"
 	case after.Value != "":
 		return before.Value + " to " + after.Value
 	case after.Invalid:
@@ -70,7 +74,7 @@ func describeSettings(before, after map[string]setting) (parts []string) {
 		case !existed:
 			parts = append(parts, strings.TrimSuffix("new "+now.Noun+" "+name+"="+now.Value, "="))
 		case old.Digest == now.Digest:
-		case old.Value != "" && now.Value != "":
+		case old.Value != "" && now.Value != "" && old.Value != now.Value:
 			parts = append(parts, name+" from "+old.Value+" to "+now.Value)
 		default:
 			parts = append(parts, now.Noun+" "+name+" changed")

@@ -56,7 +56,7 @@ func parseSettings(key change.Key, content string) (settings map[string]setting,
 	}
 	settings = map[string]setting{}
 	for name, all := range values {
-		if settingName.MatchString(name) && mask.Secrets(name) == name {
+		if settingName.MatchString(name) && mask.IsPlainName(name) {
 			settings[name] = newSetting(name, strings.Join(all, ","))
 		}
 	}
@@ -69,8 +69,8 @@ func newSetting(name, value string) setting {
 		s.Noun = "flag"
 	}
 	lastPart := name[strings.LastIndex(name, ".")+1:]
-	if slices.Contains(harmless, lastPart) && plainValue.MatchString(value) && mask.Secrets(value) == value {
-		s.Value = value
+	if slices.Contains(harmless, lastPart) && plainValue.MatchString(value) {
+		s.Value = mask.Secrets(value)
 	}
 	return s
 }

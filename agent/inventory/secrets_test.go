@@ -1,0 +1,77 @@
+package inventory
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// edit fails if "hunter" is shared or saved.
+func TestSecretsInManifests(t *testing.T) {
+	for script, want := range map[string]string{
+		"sed -i s,api:v1,ci:hunter@registry/api:v2, $M":                        "image from api:v1 to ci:***@registry/api:v2",
+		"sed -i s/login=hunter2/loginhunter2/ $M":                              "flag --login removed",
+		"echo '   - --passwordhunterbird' >>$M":                                "edited",
+		"printf '   env:\\n   - {name: A, hunter77x: }\\n' >>$M":               "new setting env.name",
+		"printf '   - --token\\n   - hunter2\\n   - --user=a:hunter2\\n' >>$M": "new flag --token, new flag --user",
+	} {
+		got := edit(t, newTracker(t), script)
+		if !slices.Equal(got, []string{manifest + " (" + want + ")"}) {
+			t.Errorf("after %s: got %q, want %q", script, got, want)
+		}
+	}
+}
+
+func TestLoginInImageOfPod(t *testing.T) {
+	tracker := newTracker(t)
+	var got []string
+	for _, image := range []string{"ci:hunter@registry/dns:v1", "ci:hunter2@registry/dns:v1", "ci:hunter2@registry/dns:v2"} {
+		tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: change.Setup, Subject: change.Subject(change.Image, "dns"), Value: image}}})
+		got = edit(t, tracker, "true")
+	}
+	slices.Sort(got)
+	if len(got) != 2 || !strings.HasSuffix(got[0], "(ci:***@registry/dns:v1 to ci:***@registry/dns:v2)") || !strings.HasSuffix(got[1], "(password changed)") {
+		t.Errorf("got %q", got)
+	}
+}
+
+// Version 0.3.0 has saved the login in an image, and any name.
+func TestSavedSecretsAreNotShared(t *testing.T) {
+	tracker := newTracker(t)
+	edit(t, tracker, "sed -i 's,api:v1,ci:hunter@registry/api:v1,; s/login/mistyped/' $M")
+	tracker.state.Changes[0].What = "image from api:v1 to ci:***@registry/api:v1, flag --token changed"
+	tracker.save()
+	saved, err := os.ReadFile(tracker.cfg.File)
+	if err != nil {
+		t.Fatal(err)
+	}
+	unmasked := strings.NewReplacer("***", "hunter", "--mistyped", "--hunter2").Replace(string(saved))
+	if err := os.WriteFile(tracker.cfg.File, []byte(unmasked), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got := edit(t, New(tracker.cfg), "sed -i 's/api:v1/api:v2/; /mistyped/d' $M")
+	want := []string{
+		manifest + " (image from api:v1 to ci:***@registry/api:v1, flag --token changed)",
+		manifest + " (image from ci:***@registry/api:v1 to ci:***@registry/api:v2)",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The values are those that version 0.3.0 sends.
+func TestChecksumsStay(t *testing.T) {
+	for content, want := range map[string]string{
+		"maxPods: 110\n": "3b85",
+		`KUBELET_ARGS="--anonymous-auth=false --token abc123.0123456789abcdef"`:          "4321",
+		"[auth]\n  username = \"ci\"\n  password = \"a b\"\n  proxy = \"ci:a@proxy:80\"": "7466",
+	} {
+		if got := checksum(content); got != want {
+			t.Errorf("%q: got %s, want %s", content, got, want)
+		}
+	}
+}
