@@ -16,7 +16,7 @@ import (
 func (s *Sender) adoptAlerts(now time.Time) {
 	for _, r := range s.receivers {
 		for id, t := range r.told {
-			if !t.isOpen() || s.alerts[id] != nil {
+			if !t.needsMessage() || s.alerts[id] != nil {
 				continue
 			}
 			labels := id.Labels()
@@ -31,9 +31,9 @@ func (s *Sender) adoptAlerts(now time.Time) {
 	}
 }
 
-// isOpen reports whether a receiver has got the beginning of an alert, but not its end.
-func (s *Sender) isOpen(a *alert.Episode) bool {
-	return slices.ContainsFunc(s.receivers, func(r *receiver) bool { return r.told[a.ID].isOpen() })
+// needsMessage reports whether a receiver has to get another message about an alert.
+func (s *Sender) needsMessage(a *alert.Episode) bool {
+	return slices.ContainsFunc(s.receivers, func(r *receiver) bool { return r.told[a.ID].needsMessage() })
 }
 
 // groupByCause returns the alerts of each cause. What began first comes first.

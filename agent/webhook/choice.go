@@ -29,7 +29,7 @@ func (r *receiver) learn(view *clusterview.View, now time.Time) {
 		}
 		if success, ok := r.gauge(node, successMetric); ok && success != r.otherSuccesses[node.Name] {
 			r.otherSuccesses[node.Name] = success // only the change counts, because clocks may disagree
-			r.state.noteOtherSuccess()
+			r.state.failure = nil                 // a pause remains, in which that node goes on
 		}
 		for id, t := range r.sharedBy(node.Snapshot) {
 			if r.told.learn(id, t, now) {
@@ -43,10 +43,11 @@ func (r *receiver) learn(view *clusterview.View, now time.Time) {
 type candidate struct {
 	isWorking  bool
 	isRetrying bool // its last attempt has failed, and the pause after that is over
+	isSending  bool
 }
 
 func (d *deliveryState) candidate(now time.Time) candidate {
-	if now.Sub(d.failedAt) < d.pause {
+	if now.Sub(d.failedAt) < retryDelay {
 		return candidate{}
 	}
 	return candidate{isWorking: d.failure == nil, isRetrying: d.failure != nil}
@@ -75,6 +76,11 @@ func (r *receiver) isSender(view *clusterview.View, now time.Time) bool {
 	if chosen[first] != view.Self {
 		r.otherSentAt = now
 	}
+	for _, c := range candidates {
+		if c.isSending { // it may be the same message
+			return false
+		}
+	}
 	return now.Sub(r.otherSentAt) >= handover
 }
 
@@ -88,7 +94,8 @@ func (r *receiver) otherCandidates(view *clusterview.View) map[string]candidate 
 		}
 		if working, ok := r.gauge(node, workingMetric); ok {
 			retrying, _ := r.gauge(node, retryingMetric)
-			candidates[node.Name] = candidate{isWorking: working == 1, isRetrying: retrying == 1}
+			sending, _ := r.gauge(node, sendingMetric)
+			candidates[node.Name] = candidate{isWorking: working == 1, isRetrying: retrying == 1, isSending: sending == 1}
 		}
 	}
 	return candidates

@@ -19,35 +19,27 @@ const (
 	maxRetryAfter = 10 * time.Second
 	// retryDelay is how long this node pauses after a failure. Meanwhile the other senders try.
 	retryDelay = 2 * time.Minute
-	// maxSilences limits how long the pause gets for a receiver that does not answer: 64 minutes. It may have
-	// forwarded each of the messages.
-	maxSilences = 5
+	// probeTimeout is how long a receiver may take to answer a request without a message.
+	probeTimeout = 10 * time.Second
 )
 
 // deliveryState says how the last attempts of this node to reach a receiver have ended.
 type deliveryState struct {
 	failure    error // nil if the receiver has accepted a message since, from any node
 	acceptedAt time.Time
-	failedAt   time.Time
-	pause      time.Duration // after failedAt
-	silences   int           // how many messages in a row were not answered
+	failedAt   time.Time // when the last pause began
 }
 
-// backOff starts a pause after a failed attempt.
-func (d *deliveryState) backOff(err error, now time.Time) {
-	d.failedAt = now
-	d.pause = retryDelay << min(d.silences, maxSilences)
-	if errors.Is(err, post.ErrNoAnswer) {
-		d.silences++
+var errHanging = errors.New("no answer to any request")
+
+// probe returns an error while the receiver hangs: the only repetition of a message would be lost then.
+func (r *receiver) probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if post.Hangs(ctx, r.client, r.URL) {
+		return errHanging
 	}
-}
-
-// noteOtherSuccess ends the failure, because another node has reached the receiver. A short pause remains, in which
-// that node goes on.
-func (d *deliveryState) noteOtherSuccess() {
-	d.failure = nil
-	d.silences = 0
-	d.pause = min(d.pause, retryDelay)
+	return nil
 }
 
 // deliver sends a message, and records whether the receiver has accepted it.

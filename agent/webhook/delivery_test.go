@@ -8,6 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -75,9 +78,27 @@ func TestFailureLastsUntilSuccess(t *testing.T) {
 			t.Errorf("after all pauses, nodes %q fail, want all senders", got)
 		}
 		c.setRefuse(nil, 0)
-		c.set("a", health.Critical, time.Minute)
+		c.set("a", health.Critical, 2*retryDelay)
 		if got := c.failingNodes(); got != "" {
 			t.Errorf("after a message was accepted, nodes %q fail", got)
 		}
 	})
+}
+
+// The first choice does not take over while another node waits for an answer: it would send the same message.
+func TestOneRequestAtATime(t *testing.T) {
+	for _, isSending := range []bool{false, true} {
+		registry := prometheus.NewRegistry()
+		registry.MustRegister(collector{[]*receiver{{name: "bridge", canSend: true, isSending: isSending}}})
+		families, err := registry.Gather()
+		if err != nil {
+			t.Fatal(err)
+		}
+		schema, values := health.FromFamilies("", "node", families)
+		other := clusterview.Node{Name: "d", Up: true, Snapshot: &health.Snapshot{Node: "d", Schema: schema, Values: values}}
+		view := clusterview.View{Self: "e", Complete: true, Nodes: []clusterview.Node{other}}
+		if got := (&receiver{name: "bridge"}).isSender(&view, time.Now()); got == isSending {
+			t.Errorf("d is sending: %t, e is the sender: %t", isSending, got)
+		}
+	}
 }

@@ -33,7 +33,7 @@ func TestDamagedFile(t *testing.T) {
 			s.receivers = []*receiver{{name: "bridge", told: ledger{}}}
 			s.restore(time.Now())
 			s.adoptAlerts(time.Now())
-			s.alerts.DeleteAbsent(s.isOpen)
+			s.alerts.DeleteAbsent(s.needsMessage)
 			if len(s.alerts) != 0 || len(s.receivers[0].told) != 0 {
 				t.Errorf("restored %v, %v", s.alerts, s.receivers[0].told)
 			}

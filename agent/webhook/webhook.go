@@ -3,6 +3,9 @@
 //
 // One of a few nodes sends all messages. It shares with the others what the receivers have been told, so that
 // the next node continues when it fails, and nothing is repeated when an agent restarts.
+//
+// A receiver that does not answer may be slow and forward each message, or hang and forward none. So any node repeats
+// such a message, but only once, and not while the receiver hangs.
 package webhook
 
 import (
@@ -27,7 +30,7 @@ const (
 	// shares is gone when it leaves.
 	learnInterval = 2 * time.Second
 	// timeout is that of a request. It is long, because a receiver may have to wait for a chat server, and a
-	// message without an answer is sent again.
+	// message without an answer is sent a second time.
 	timeout = 20 * time.Second
 )
 
@@ -137,6 +140,6 @@ func (s *Sender) update(ctx context.Context, now time.Time) {
 		})
 	}
 	deliveries.Wait()
-	s.alerts.DeleteAbsent(s.isOpen)
+	s.alerts.DeleteAbsent(s.needsMessage)
 	s.save()
 }

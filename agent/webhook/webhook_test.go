@@ -201,14 +201,11 @@ func (f transport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 var (
 	errHangs      = errors.New("the receiver does not read the message")
-	errLostAnswer = errors.New("the receiver does not answer")
+	errLostAnswer = errors.New("the receiver takes messages, but answers only other requests")
+	errSilent     = errors.New("the receiver takes messages, but answers no request")
 )
 
 func (c *testCluster) receive(sender string, r *http.Request) error {
-	var m message
-	if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
-		return err
-	}
 	c.mu.Lock()
 	refuse := c.refuse
 	c.mu.Unlock()
@@ -216,10 +213,17 @@ func (c *testCluster) receive(sender string, r *http.Request) error {
 	if refuse != nil {
 		err = refuse(sender)
 	}
-	if err == nil || errors.Is(err, errLostAnswer) {
+	if r.Method == http.MethodOptions && (err == nil || errors.Is(err, errLostAnswer)) {
+		return nil
+	}
+	if r.Method == http.MethodPost && (err == nil || errors.Is(err, errLostAnswer) || errors.Is(err, errSilent)) {
+		var m message
+		if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
+			return err
+		}
 		c.keep(sender, m)
 	}
-	if errors.Is(err, errHangs) || errors.Is(err, errLostAnswer) {
+	if errors.Is(err, errHangs) || errors.Is(err, errLostAnswer) || errors.Is(err, errSilent) {
 		<-r.Context().Done()
 		return r.Context().Err()
 	}
@@ -253,6 +257,8 @@ func TestMessages(t *testing.T) {
 		critical = health.Critical
 		ok       = health.OK
 	)
+	isSlow := func(string) error { return errLostAnswer }
+	hangs := func(string) error { return errHangs }
 	isDown := func(string) error { return errors.New("connection refused") }
 	for _, tc := range []struct {
 		name  string
@@ -358,14 +364,53 @@ func TestMessages(t *testing.T) {
 			c.setRefuse(nil, 10*time.Minute)
 		}, ""},
 		{"the receiver hangs", func(c *testCluster) {
-			c.setRefuse(func(string) error { return errHangs }, 0)
+			c.setRefuse(hangs, 0)
 			c.set("a", critical, 10*time.Minute)
-			c.setRefuse(nil, 10*time.Minute)
+			c.setRefuse(nil, 5*time.Minute)
+		}, "d: firing a"},
+		{"the receiver hangs when the cause ends, and the first sender stops", func(c *testCluster) {
+			c.set("a", critical, 10*time.Minute)
+			c.setRefuse(hangs, 0)
+			c.set("a", ok, memory+10*time.Minute)
+			c.stop("e")
+			c.setRefuse(nil, 5*time.Minute)
+		}, "e: firing a, c: resolved a"},
+		{"the receiver hangs, and then refuses", func(c *testCluster) {
+			c.setRefuse(hangs, 0)
+			c.set("a", critical, 10*time.Minute)
+			c.setRefuse(isDown, 10*time.Minute)
+			c.restartAll()
+			c.setRefuse(nil, 5*time.Minute)
 		}, "e: firing a"},
-		{"the receiver accepts messages, but does not answer for hours", func(c *testCluster) {
-			c.setRefuse(func(string) error { return errLostAnswer }, 0)
-			c.set("a", critical, 3*time.Hour)
-		}, strings.TrimSuffix(strings.Repeat("e: firing a, d: firing a, b: firing a, ", 7), ", ")},
+		{"the receiver hangs for one sender", func(c *testCluster) {
+			c.setRefuse(func(sender string) error { return map[string]error{"e": errHangs}[sender] }, 0)
+			c.set("a", critical, 15*time.Minute)
+		}, "d: firing a"},
+		{"the receiver is slow", func(c *testCluster) {
+			c.setRefuse(isSlow, 0)
+			c.set("a", critical, 20*time.Minute)
+			c.restartAll()
+			time.Sleep(10 * time.Minute)
+			c.set("a", ok, 20*time.Minute)
+			c.setRefuse(nil, 15*time.Minute)
+		}, "e: firing a, d: firing a, e: resolved a, d: resolved a"},
+		{"the receiver is slow, and all agents restart after the first message", func(c *testCluster) {
+			c.setRefuse(isSlow, 0)
+			c.set("a", critical, time.Minute)
+			c.restartAll()
+			time.Sleep(15 * time.Minute)
+		}, "e: firing a, e: firing a"},
+		{"the receiver is slow, and the cause is short", func(c *testCluster) {
+			c.setRefuse(isSlow, 0)
+			c.set("a", critical, 40*time.Second)
+			c.set("a", ok, 15*time.Minute)
+		}, "e: firing a, d: resolved a, b: resolved a"},
+		{"the receiver takes messages, but answers nothing", func(c *testCluster) {
+			c.setRefuse(func(string) error { return errSilent }, 0)
+			c.set("a", critical, 15*time.Minute)
+			c.set("a", ok, 15*time.Minute)
+			c.set("a", critical, 15*time.Minute)
+		}, "e: firing a, e: resolved a, e: firing a"},
 		{"only one sender reaches the receiver", func(c *testCluster) {
 			c.setRefuse(func(sender string) error {
 				if sender == "b" {
