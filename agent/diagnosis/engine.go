@@ -53,6 +53,7 @@ func (e *Engine) Diagnose(s *Status) {
 	c.judgeNodes(s)
 
 	hints := s.savedHints()
+	histories := s.savedHistories()
 	s.Causes = []Cause{}
 	s.Unexplained = []Group{}
 	for _, g := range c.groupProblems() {
@@ -78,6 +79,7 @@ func (e *Engine) Diagnose(s *Status) {
 			s.Unexplained = append(s.Unexplained, g)
 		}
 	}
+	s.restoreHistories(histories)
 }
 
 // addNumbers puts into the text how many nodes are lost.
