@@ -10,6 +10,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/samples"
 )
 
 // A cause that the agent no longer sees is over only if the agent could see it.
@@ -23,7 +24,7 @@ func TestEndOfCause(t *testing.T) {
 		"the node is silent":       {diagnosis.Status{Nodes: []diagnosis.Node{{Node: "n2"}}}, false},
 		"the agent has not joined": {diagnosis.Observe(clusterview.View{Alone: "no seed answers"}), false},
 	} {
-		status := alerttest.Diagnose(t, alerttest.Released(t, "status.json"), nil)
+		status := alerttest.Diagnose(t, samples.V020.Read(t, "status.json"), nil)
 		tracker := Tracker{}
 		tracker.Update(&status, Origin{}, status.Time)
 		e := tracker[NewID(New(&status.Causes[0], "n2", Origin{}).Labels)]

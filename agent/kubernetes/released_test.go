@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/alert/alerttest"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/samples"
 )
 
 // newRecordingAPI returns an API that accepts all requests, and those requests in the form of testdata.
@@ -44,24 +45,33 @@ func newRecordingAPI(t *testing.T) (*api, chan []byte) {
 	return &api{client: client, logger: log.NewNopLogger()}, requests
 }
 
-// The same incident gives the same requests as in version 0.2.0.
+// The same incident gives the same requests as in the released versions.
 func TestReleasedRequests(t *testing.T) {
-	status := alerttest.Diagnose(t, alerttest.Released(t, "status.json"), nil)
-	api, requests := newRecordingAPI(t)
-	start := time.Date(2026, 12, 28, 7, 31, 22, 0, time.UTC)
+	for v, test := range map[samples.Version]struct {
+		start     time.Time
+		heartbeat time.Duration // after the start
+	}{
+		samples.V020: {time.Date(2026, 12, 28, 7, 31, 22, 0, time.UTC), 30 * time.Second},
+		samples.V030: {time.Date(2026, 12, 29, 9, 42, 41, 0, time.UTC), 50 * time.Second},
+	} {
+		t.Run(string(v), func(t *testing.T) {
+			status := alerttest.ReleasedIncident(t, v.Read(t, "status.json"), "sdb", "state", "raid")
+			api, requests := newRecordingAPI(t)
 
-	conditions := &conditionWriter{cfg: Config{NodeConditions: true}, api: api, node: "n2", conditions: newConditions(nil)}
-	conditions.update(verdicts{}, 0, start)
-	conditions.report(t.Context(), &status, start.Add(30*time.Second))
+			conditions := &conditionWriter{cfg: Config{NodeConditions: true}, api: api, node: "n2", conditions: newConditions(nil)}
+			conditions.update(verdicts{}, 0, test.start)
+			conditions.report(t.Context(), &status, test.start.Add(test.heartbeat))
 
-	events := &eventWriter{api: api, journal: newJournal(start)}
-	for minute := range 4 {
-		events.report(t.Context(), &status, start.Add(time.Duration(minute)*time.Minute))
+			events := &eventWriter{api: api, journal: newJournal(test.start)}
+			for minute := range 4 {
+				events.report(t.Context(), &status, test.start.Add(time.Duration(minute)*time.Minute))
+			}
+
+			if len(requests) != 2 {
+				t.Fatalf("%d requests were sent, want 2", len(requests))
+			}
+			alerttest.CompareJSON(t, v.Read(t, "kubernetes-conditions.json"), <-requests, "")
+			alerttest.CompareJSON(t, v.Read(t, "kubernetes-event.json"), <-requests, "")
+		})
 	}
-
-	if len(requests) != 2 {
-		t.Fatalf("%d requests were sent, want 2", len(requests))
-	}
-	alerttest.CompareJSON(t, alerttest.Released(t, "kubernetes-conditions.json"), <-requests, "")
-	alerttest.CompareJSON(t, alerttest.Released(t, "kubernetes-event.json"), <-requests, "")
 }

@@ -1,12 +1,16 @@
 package webhook
 
 import (
-	"bytes"
 	"context"
+	"encoding/json"
+	"io"
 	"net/http"
-	"net/url"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,18 +22,50 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/alert/alerttest"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/test/samples"
 )
 
-// runSender runs the only agent that has a webhook for four minutes, and returns its messages.
-func runSender(t *testing.T, file string, status diagnosis.Status, wantMessages int) alerttest.Inbox {
+// sampleReceiver is the receiver of the samples that is no chat.
+const sampleReceiver = "http://127.0.0.9:8000/json"
+
+// sampleChats are those of the samples of version 0.3.0. Their order gives them their names in webhooks.json.
+var sampleChats = []string{
+	"slack+http://127.0.0.9:8002/slack",
+	"mattermost+http://127.0.0.9:8002/mattermost",
+	"discord+http://127.0.0.9:8002/discord",
+	"teams+http://127.0.0.9:8002/teams",
+	"ntfy+http://127.0.0.9:8002/ntfy",
+}
+
+type sentMessage struct {
+	header http.Header
+	body   []byte
+}
+
+// String includes the title, which ntfy gets in the header.
+func (m sentMessage) String() string { return m.header.Get("Title") + " " + string(m.body) }
+
+// sentMessages are by the path of their receiver, without the slash.
+type sentMessages map[string][]sentMessage
+
+// runSender runs the only agent that has webhooks for four minutes. Each receiver has to get this many messages.
+func runSender(t *testing.T, file string, status diagnosis.Status, receivers []string, wantMessages int) sentMessages {
 	t.Helper()
-	inbox := make(alerttest.Inbox, 100)
+	var targets []Target
+	for _, written := range receivers {
+		target, err := ParseTarget(written)
+		if err != nil {
+			t.Fatal(err)
+		}
+		targets = append(targets, target)
+	}
+	recorder := &messageRecorder{sent: sentMessages{}}
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	_ = New(Config{
-		Targets: []Target{{URL: &url.URL{Scheme: "http", Host: "127.0.0.9:8000"}}},
+		Targets: targets,
 		Labels:  model.LabelSet{"cluster": "paris"},
-		Client:  &http.Client{Transport: inbox},
+		Client:  &http.Client{Transport: recorder},
 		Scheme:  "http",
 		File:    file,
 		Status:  func() diagnosis.Status { return status },
@@ -39,54 +75,152 @@ func runSender(t *testing.T, file string, status diagnosis.Status, wantMessages 
 		Logger: log.NewNopLogger(),
 		Shared: prometheus.NewRegistry(),
 	}).Run(ctx)
-	if len(inbox) != wantMessages {
-		t.Fatalf("%d messages were sent, want %d", len(inbox), wantMessages)
+	for _, written := range receivers {
+		if got := recorder.sent[filepath.Base(written)]; len(got) != wantMessages {
+			t.Fatalf("%s got %d messages, want %d: %s", written, len(got), wantMessages, got)
+		}
 	}
-	return inbox
+	return recorder.sent
 }
 
-// releasedStatus returns the incident that version 0.2.0 has saved, with its first few problems only: a custom check
-// fails, and a disk is read-only.
-func releasedStatus(t *testing.T, problems int, replace ...string) diagnosis.Status {
-	saved := alerttest.Released(t, "status.json")
-	for i := 0; i < len(replace); i += 2 {
-		saved = bytes.ReplaceAll(saved, []byte(replace[i]), []byte(replace[i+1]))
+// messageRecorder accepts each request without using the network.
+type messageRecorder struct {
+	mu   sync.Mutex
+	sent sentMessages
+}
+
+// RoundTrip implements http.RoundTripper.
+func (m *messageRecorder) RoundTrip(r *http.Request) (*http.Response, error) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return nil, err
 	}
-	return alerttest.Diagnose(t, saved, func(s *diagnosis.Status) {
-		s.Problems = s.Problems[:problems]
-		s.Nodes = s.Nodes[:3] // those that are up
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	name := filepath.Base(r.URL.Path)
+	m.sent[name] = append(m.sent[name], sentMessage{r.Header, body})
+	return httptest.NewRecorder().Result(), nil
+}
+
+// sampleIncident says how the saved incident of a released version becomes the incidents of its messages.
+type sampleIncident struct {
+	receivers []string
+	disk      []string // subjects of the problems that the message about sdb has
+	// diskEdits give sdb the time at which the sender of the message saw it begin. Edits are pairs of old and new text.
+	diskEdits []string
+	// backupEdits make a failing check "backup" of another custom check.
+	backupEdits []string
+	// otherOpen is how many causes besides sdb are open in webhooks.json.
+	otherOpen int
+}
+
+var sampleIncidents = map[samples.Version]sampleIncident{
+	samples.V020: {
+		receivers:   []string{sampleReceiver},
+		disk:        []string{"state", "sdb"},
+		backupEdits: []string{`"state`, `"backup`, "07:31:37.242764528Z", "07:30:32.211079706Z", `"device sdb"`, `""`},
+	},
+	samples.V030: {
+		receivers:   append([]string{sampleReceiver}, sampleChats...),
+		disk:        []string{"sdb"},
+		diskEdits:   []string{"09:43:20.284420408Z", "09:43:20.284887404Z"},
+		backupEdits: []string{`"raid`, `"backup`, "warning", "critical", "09:40:04.872129764Z", "09:41:57.294022134Z"},
+		otherOpen:   1,
+	},
+}
+
+func releasedStatus(t *testing.T, v samples.Version, edits []string, subjects ...string) diagnosis.Status {
+	t.Helper()
+	saved := strings.NewReplacer(edits...).Replace(string(v.Read(t, "status.json")))
+	return alerttest.ReleasedIncident(t, []byte(saved), subjects...)
+}
+
+// eachIncident runs a subtest in virtual time for each released version with webhooks. The file does not exist yet.
+func eachIncident(t *testing.T, test func(t *testing.T, v samples.Version, in sampleIncident, file string)) {
+	t.Helper()
+	samples.Each(t, "webhooks.json", func(t *testing.T, v samples.Version) {
+		synctest.Test(t, func(t *testing.T) { test(t, v, sampleIncidents[v], filepath.Join(t.TempDir(), "webhooks.json")) })
 	})
 }
 
-// The same incident gives the same messages and the same file as in version 0.2.0.
+// The same incident gives the same messages as in the released versions, and a file that they can read.
 func TestReleasedMessages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		file := filepath.Join(t.TempDir(), "webhooks.json")
-		backupFails := releasedStatus(t, 1, `"state`, `"backup`, "07:31:37.242764528Z", "07:30:32.211079706Z", `"device sdb"`, `""`)
-		runSender(t, file, backupFails, 1)
-		resolved := <-runSender(t, file, releasedStatus(t, 0), 1)
-		alerttest.CompareJSON(t, alerttest.WithOwnRunbooks(t, "webhook-resolved.json"), resolved, "endsAt")
+	eachIncident(t, func(t *testing.T, v samples.Version, in sampleIncident, file string) {
+		runSender(t, file, releasedStatus(t, v, in.backupEdits, "backup"), in.receivers, 1)
+		sent := runSender(t, file, releasedStatus(t, v, nil), in.receivers, 1)
+		alerttest.CompareJSON(t, alerttest.WithOwnLinks(v.Read(t, "webhook-resolved.json")), sent["json"][0].body, "endsAt")
 
-		firing := <-runSender(t, file, releasedStatus(t, 2), 1)
-		alerttest.CompareJSON(t, alerttest.WithOwnRunbooks(t, "webhook-firing.json"), firing, "")
+		sent = runSender(t, file, releasedStatus(t, v, in.diskEdits, in.disk...), in.receivers, 1)
+		alerttest.CompareJSON(t, alerttest.WithOwnLinks(v.Read(t, "webhook-firing.json")), sent["json"][0].body, "")
 
 		stored, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		alerttest.CompareJSON(t, alerttest.WithOwnRunbooks(t, "webhooks.json"), stored, "")
+		if in.otherOpen == 0 { // otherwise the sample has more than this incident
+			alerttest.CompareJSON(t, alerttest.WithOwnLinks(v.Read(t, "webhooks.json")), stored, "")
+		}
 	})
 }
 
-// After an upgrade, the receiver does not get an open alert again, but it gets its end.
+// After an upgrade, no receiver gets an open alert again, but each gets its end.
 func TestReleasedFile(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		file := filepath.Join(t.TempDir(), "webhooks.json")
-		if err := os.WriteFile(file, alerttest.Released(t, "webhooks.json"), 0o600); err != nil {
+	eachIncident(t, func(t *testing.T, v samples.Version, in sampleIncident, file string) {
+		if err := os.WriteFile(file, v.Read(t, "webhooks.json"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		runSender(t, file, releasedStatus(t, 2), 0)
-		want := bytes.ReplaceAll(alerttest.Released(t, "webhook-firing.json"), []byte(firing), []byte(resolved))
-		alerttest.CompareJSON(t, want, <-runSender(t, file, releasedStatus(t, 0), 1), "endsAt")
+		namesDisk := func(m sentMessage) bool { return strings.Contains(m.String(), "sdb") }
+		for receiver, ends := range runSender(t, file, releasedStatus(t, v, nil, in.disk...), in.receivers, in.otherOpen) {
+			if slices.ContainsFunc(ends, namesDisk) {
+				t.Errorf("%s is told of sdb again: %s", receiver, ends)
+			}
+		}
+		sent := runSender(t, file, releasedStatus(t, v, nil), in.receivers, 1)
+		for receiver, ends := range sent {
+			if !namesDisk(ends[0]) || !strings.Contains(strings.ToLower(ends[0].String()), resolved) {
+				t.Errorf("%s is not told that sdb works again: %s", receiver, ends)
+			}
+		}
+		firingSample := alerttest.WithOwnLinks(v.Read(t, "webhook-firing.json"))
+		want := strings.ReplaceAll(string(firingSample), firing, resolved)
+		got := strings.NewReplacer(in.diskEdits...).Replace(string(alerttest.WithOwnLinks(sent["json"][0].body)))
+		alerttest.CompareJSON(t, []byte(want), []byte(got), "endsAt")
 	})
+}
+
+// Each chat gets the content type, the headers and the outermost keys that it got from the released versions.
+func TestReleasedChats(t *testing.T) {
+	samples.Each(t, "chats.json", func(t *testing.T, v samples.Version) {
+		var formats map[string]struct {
+			ContentType     string `json:"content_type"`
+			Title, Priority string
+			Body            json.RawMessage
+		}
+		if err := json.Unmarshal(v.Read(t, "chats.json"), &formats); err != nil || len(formats) == 0 {
+			t.Fatalf("no formats: %v", err)
+		}
+		for name, want := range formats {
+			synctest.Test(t, func(t *testing.T) {
+				file := filepath.Join(t.TempDir(), "webhooks.json")
+				receivers := []string{name + "+http://127.0.0.9:8002/chat"}
+				got := runSender(t, file, releasedStatus(t, v, nil, "healthz"), receivers, 1)["chat"][0]
+				lacksTitle := want.Title != "" && got.header.Get("Title") == ""
+				if got.header.Get("Content-Type") != want.ContentType || got.header.Get("Priority") != want.Priority || lacksTitle {
+					t.Errorf("%s gets the header %v", name, got.header)
+				}
+				keys := outermostKeys(got.body)
+				for key := range outermostKeys(want.Body) {
+					if keys[key] == nil {
+						t.Errorf("%s gets no key %s: %s", name, key, got.body)
+					}
+				}
+			})
+		}
+	})
+}
+
+// outermostKeys returns nothing for a body that is plain text.
+func outermostKeys(body []byte) (object map[string]json.RawMessage) {
+	_ = json.Unmarshal(body, &object)
+	return object
 }

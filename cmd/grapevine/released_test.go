@@ -12,9 +12,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/grapevine-mesh/grapevine/agent/alert"
+	"github.com/grapevine-mesh/grapevine/agent/canstop"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/web"
+	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/smoke"
 	"github.com/grapevine-mesh/grapevine/test/samples"
 )
@@ -33,13 +38,15 @@ func TestCommandsAreKept(t *testing.T) {
 			t.Errorf("version 0.1.0 had %q: keep it, or make it an alias", line)
 		}
 	}
-	for _, line := range samples.V020.Lines(t, "commands.txt") {
-		command, argument, _ := strings.Cut(line, " |")
-		if !slices.Contains(current, "grapevine "+command) { // --help would show the help of its parent
-			t.Errorf("version 0.2.0 had the command %q", command)
-		}
-		if code, _, stderr := runProgram(t, strings.Fields(command+argument+" --help")...); code != 0 {
-			t.Errorf("version 0.2.0 accepted %q: %s", line, stderr)
+	for _, v := range []samples.Version{samples.V020, samples.V030} {
+		for _, line := range v.Lines(t, "commands.txt") {
+			command, argument, _ := strings.Cut(line, " |")
+			if !slices.Contains(current, "grapevine "+command) { // --help would show the help of its parent
+				t.Errorf("%s had the command %q", v, command)
+			}
+			if code, _, stderr := runProgram(t, strings.Fields(command+argument+" --help")...); code != 0 {
+				t.Errorf("%s accepted %q: %s", v, line, stderr)
+			}
 		}
 	}
 }
@@ -50,13 +57,17 @@ func TestVariablesAreKept(t *testing.T) {
 	t.Setenv("STATE_DIRECTORY", "")
 	t.Setenv("XDG_STATE_HOME", "/user")
 	t.Setenv("NO_COLOR", "1")
+	t.Setenv("KUBERNETES_SERVICE_HOST", "")
+	t.Setenv("GRAPEVINE_STATIC_POD", "true")
+	isStaticPod := kube.IsInPod() && !kube.HasServiceAccount()
 	_, runbook := runOnTerminal(t, "runbook", "etcd")
 	isReadWithoutFlag := map[string]bool{
-		"STATE_DIRECTORY":  ofService == "/service",
-		"XDG_STATE_HOME":   os.Geteuid() == 0 || defaultStorage() == "/user/grapevine", // it does not apply to root
-		"NO_COLOR":         !colorCodes.MatchString(runbook),
-		kubeconfigVariable: true,
-		smoke.TaskVariable: true,
+		"STATE_DIRECTORY":      ofService == "/service",
+		"XDG_STATE_HOME":       os.Geteuid() == 0 || defaultStorage() == "/user/grapevine", // it does not apply to root
+		"NO_COLOR":             !colorCodes.MatchString(runbook),
+		"GRAPEVINE_STATIC_POD": isStaticPod,
+		kubeconfigVariable:     true,
+		smoke.TaskVariable:     true,
 	}
 	ofFlags := describeCommands(newRootCommand())
 	samples.Each(t, "environment.txt", func(t *testing.T, v samples.Version) {
@@ -113,11 +124,16 @@ func describeFlags(command string, flags *pflag.FlagSet) (lines []string) {
 func TestJSONFieldsAreKept(t *testing.T) {
 	var fields []string
 	for output, v := range map[string]any{
-		"status":  diagnosis.Status{},
-		"history": []history.Event{},
-		"sd":      []web.TargetGroup{},
-		"check":   checkRun{},
-		"smoke":   smoke.Report{},
+		"status":       diagnosis.Status{},
+		"history":      []history.Event{},
+		"sd":           []web.TargetGroup{},
+		"check":        checkRun{},
+		"smoke":        smoke.Report{},
+		"changes":      []history.Event{},
+		"differences":  []change.Difference{},
+		"canstop":      canstop.Answer{},
+		"measurements": []report.Measurement{},
+		"testmessage":  []alert.Delivery{},
 	} {
 		fields = append(fields, jsonFields(output, reflect.TypeOf(v), nil)...)
 	}
@@ -135,8 +151,8 @@ func TestJSONFieldsAreKept(t *testing.T) {
 	})
 }
 
-// hasField looks for a released field in the lines of jsonFields. Version 0.2.0 lists the paths in its samples,
-// which include the fields of effects and the keys of maps.
+// hasField looks for a released field in the lines of jsonFields. Versions since 0.2.0 list the paths in their
+// samples, which include the fields of effects and the keys of maps.
 func hasField(fields []string, field string) bool {
 	field = strings.NewReplacer(".effects[].", ".", " boolean", " bool").Replace(field)
 	name, kind, _ := strings.Cut(field, " ")

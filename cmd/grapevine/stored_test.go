@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -30,19 +31,38 @@ var ignoreNewFields = cmp.FilterPath(func(path cmp.Path) bool {
 	return isField && !old.IsValid()
 }, cmp.Ignore())
 
-// The history of a released version has the same events as in that version's own output.
+// The history of a released version has the same events and changes as in that version's own output.
 func TestReleasedHistory(t *testing.T) {
-	samples.Each(t, "history.db", func(t *testing.T, v samples.Version) {
-		file := filepath.Join(t.TempDir(), "history.db")
-		if err := os.WriteFile(file, v.Read(t, "history.db"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		code, stdout, stderr := runProgram(t, "history", "--file", file, "--since=30d", "-o", "json")
+	for command, output := range map[string]string{"history": "api-history.json", "changes": "changes.json"} {
+		t.Run(command, func(t *testing.T) {
+			samples.Each(t, output, func(t *testing.T, v samples.Version) {
+				file := filepath.Join(t.TempDir(), "history.db")
+				if err := os.WriteFile(file, v.Read(t, "history.db"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				code, stdout, stderr := runProgram(t, command, "--file", file, "--since=30d", "-o", "json")
+				if code != 0 || stderr != "" {
+					t.Errorf("exit code %d, stderr %q", code, stderr)
+				}
+				want := parseJSON(t, v.Read(t, output))
+				if diff := cmp.Diff(want, parseJSON(t, []byte(stdout)), ignoreNewFields); diff != "" {
+					t.Errorf("(-released +now):\n%s", diff)
+				}
+			})
+		})
+	}
+}
+
+// The command differences prints all that an agent of a released version answers.
+func TestReleasedDifferences(t *testing.T) {
+	samples.Each(t, "differences.json", func(t *testing.T, v samples.Version) {
+		answer := v.Read(t, "differences.json")
+		agent := startFakeAgent(t, "/api/v1/differences", json.RawMessage(answer))
+		code, stdout, stderr := runProgram(t, "differences", "--url", agent, "-o", "json")
 		if code != 0 || stderr != "" {
 			t.Errorf("exit code %d, stderr %q", code, stderr)
 		}
-		want := parseJSON(t, v.Read(t, "api-history.json"))
-		if diff := cmp.Diff(want, parseJSON(t, []byte(stdout)), ignoreNewFields); diff != "" {
+		if diff := cmp.Diff(parseJSON(t, answer), parseJSON(t, []byte(stdout)), ignoreNewFields); diff != "" {
 			t.Errorf("(-released +now):\n%s", diff)
 		}
 	})
@@ -78,6 +98,25 @@ func TestReleasedIncident(t *testing.T) {
 	})
 }
 
+// The incident of version 0.3.0 is shown with the log line and the change of n3, and keeps all its fields.
+func TestReleasedEvidence(t *testing.T) {
+	file := samples.V030.Path(t, "status.json")
+	_, shown, _ := runProgram(t, "status", "--from", file)
+	words := strings.Join(strings.Fields(shown), " ") // without the line breaks
+	for _, want := range []string{
+		"sdb is read-only",
+		`n3: failed to run Kubelet: cgroup driver "cgroupfs" differs from that of the runtime, token=***`,
+		"n3: /var/lib/kubelet/config.yaml (cgroupDriver from systemd to cgroupfs)",
+	} {
+		if !strings.Contains(words, want) {
+			t.Errorf("%q is missing in:\n%s", want, shown)
+		}
+	}
+
+	_, printed, _ := runProgram(t, "status", "--from", file, "-o", "json")
+	samples.V030.ExpectFields(t, "status.json", []byte(printed))
+}
+
 func causeIDs(s diagnosis.Status) (ids []string) {
 	for i := range s.Causes {
 		ids = append(ids, s.Causes[i].ID)
@@ -88,9 +127,12 @@ func causeIDs(s diagnosis.Status) (ids []string) {
 // All settings of a released version are accepted without a warning.
 func TestReleasedConfiguration(t *testing.T) {
 	samples.Each(t, "config-all-keys.yml", func(t *testing.T, v samples.Version) {
-		_, stdout, stderr := runProgram(t, "check", "textfile", "--config.file", v.Path(t, "config-all-keys.yml"))
-		if stderr != "" {
+		config := "--config.file=" + v.Path(t, "config-all-keys.yml")
+		if _, stdout, stderr := runProgram(t, "check", "textfile", config); stderr != "" {
 			t.Errorf("stdout %q, stderr %q", stdout, stderr)
+		}
+		if code, _, stderr := runProgram(t, "check", "--explain", "textfile", config); code != 0 {
+			t.Errorf("--explain: exit code %d, stderr %q", code, stderr)
 		}
 	})
 }

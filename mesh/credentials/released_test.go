@@ -20,6 +20,11 @@ func TestReleasedKeyFile(t *testing.T) {
 			"0ba7d151954c5884e57badb83ea4650b1b0b8618bfe84940916ece4764bdbec3",
 			"b3c8b89abe07188432a12e2f86d1425a4c905b1d4f3274ccedbcb6920ddc95f7",
 		},
+		{
+			"0.3.0", "identity.zst",
+			"ea6a1268bc279c78e34c125d08c9f9f52113404cfa10bc4de9504e63a73e9359",
+			"702ae9d288d28de148568c0ccac12c13dfba01927cb4bd77d461b2525fedc0fc",
+		},
 	} {
 		t.Run(release.version, func(t *testing.T) {
 			samples := "../../testdata/v" + release.version + "/"

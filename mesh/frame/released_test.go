@@ -3,7 +3,13 @@ package frame
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/samples"
 )
 
 func readReleased(t *testing.T, version, name string) []byte {
@@ -20,6 +26,7 @@ func TestReleasedFrame(t *testing.T) {
 	for version, want := range map[string][]string{
 		"0.1.0": {"custom state critical"},
 		"0.2.0": {"custom raid warning", "custom state critical", "host-network n6 unknown", "kernel sdb critical", "custom spare ok"},
+		"0.3.0": {"custom raid warning", "kernel sdb critical", "kubelet healthz critical", "custom spare ok"},
 	} {
 		t.Run(version, func(t *testing.T) {
 			f, err := Parse(readReleased(t, version, "frame.zst"), now)
@@ -49,4 +56,49 @@ func TestReleasedFrame(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The frame of version 0.3.0 has a log line, and names facts with the setup of its node and one change.
+func TestReleasedLogLineAndFacts(t *testing.T) {
+	f, err := Parse(readReleased(t, "0.3.0", "frame.zst"), now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lines []string
+	for _, r := range f.Problems {
+		if r.Log != nil {
+			lines = append(lines, r.Log.Source+": "+r.Log.Text)
+		}
+	}
+	const line = `/var/log/kubelet.log: failed to run Kubelet: cgroup driver "cgroupfs" differs from that of the runtime, token=***`
+	if !slices.Equal(lines, []string{line}) {
+		t.Errorf("the log lines are %q", lines)
+	}
+
+	sent := readReleased(t, "0.3.0", "facts.zst")
+	facts, err := ParseFacts(sent)
+	if err != nil || HashOf(sent) != f.Facts {
+		t.Fatalf("facts with the hash %x, not %x: %v", HashOf(sent), f.Facts, err)
+	}
+	driver := health.Fact{Name: change.Setup, Subject: change.Subject(change.Setting, "kubelet cgroupDriver"), Value: "cgroupfs"}
+	if !slices.Contains(facts, driver) {
+		t.Errorf("%+v is not in %+v", driver, facts)
+	}
+	var changes []string
+	for _, shared := range change.Of(&clusterview.Node{Snapshot: &health.Snapshot{Facts: facts}}) {
+		c, _ := shared.Decode()
+		changes = append(changes, c.String())
+	}
+	if !slices.Equal(changes, []string{"/var/lib/kubelet/config.yaml (cgroupDriver from systemd to cgroupfs)"}) {
+		t.Errorf("the changes are %q", changes)
+	}
+}
+
+// TestDictionary compares the dictionary with the same table.
+func TestReleasedDictionary(t *testing.T) {
+	samples.Each(t, "dictionary-1.sha256", func(t *testing.T, v samples.Version) {
+		if want := strings.TrimSpace(string(v.Read(t, "dictionary-1.sha256"))); dictionaries[1] != want {
+			t.Errorf("the dictionary with ID 1 has the SHA-256 %s, not %s", dictionaries[1], want)
+		}
+	})
 }

@@ -8,7 +8,7 @@ import (
 
 // A message of a released version is read whole: written again, it is the same.
 func TestReleasedMessage(t *testing.T) {
-	for _, version := range []string{"0.1.0", "0.2.0"} {
+	for _, version := range []string{"0.1.0", "0.2.0", "0.3.0"} {
 		t.Run(version, func(t *testing.T) {
 			sent, err := os.ReadFile("../../testdata/v" + version + "/message.bin")
 			if err != nil {

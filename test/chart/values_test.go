@@ -90,7 +90,7 @@ func placement(pod corev1.PodSpec) corev1.PodSpec {
 
 // With --reuse-values, the values of the installed release take the place of values.yaml.
 func TestReleasedValues(t *testing.T) {
-	for _, version := range []string{"v0.1.0", "v0.2.0"} {
+	for _, version := range []string{"v0.1.0", "v0.2.0", "v0.3.0"} {
 		dir := filepath.Join("../../testdata", version)
 		args := []string{"--values=" + dir + "/config-all-keys.yml", "--values=" + dir + "/values.yaml"}
 		want := render(t, chart, args...)

@@ -16,7 +16,12 @@ import (
 // An agent answers each request of a released version with the same status code and content type.
 func TestReleasedRoutes(t *testing.T) {
 	t.Parallel()
-	agent := real.NeedAgent(t, real.AgentOptions{Name: "n2", Checks: []string{"custom"}, Config: queueConfig})
+	agent := real.NeedAgent(t, real.AgentOptions{
+		Name:      "n2",
+		Checks:    []string{"custom"},
+		Config:    queueConfig,
+		ExtraArgs: []string{"--webhook.url=" + newReceiver(t).URL}, // for the test message
+	})
 	awaitMesh(t, agent, real.NeedAgent(t, real.AgentOptions{Name: "n3", Checks: []string{"mesh"}, Join: []string{agent.Gossip}}))
 	samples.Each(t, "routes.txt", func(t *testing.T, v samples.Version) {
 		for _, route := range v.Lines(t, "routes.txt") {

@@ -51,6 +51,7 @@ func TestMetricsAreKept(t *testing.T) {
 	for version, metrics := range map[Version]map[string]metric{
 		V010: documentedMetrics(string(V010.Read(t, "metrics.md"))),
 		V020: listedMetrics(V020.Lines(t, "metric-names.txt")),
+		V030: listedMetrics(V030.Lines(t, "metric-names.txt")),
 	} {
 		if len(metrics) < 100 {
 			t.Errorf("%s: only %d metrics were read", version, len(metrics))
@@ -90,7 +91,7 @@ func TestRulesAreKept(t *testing.T) {
 	rules := readCurrent(t, "alerts/rules/grapevine.yaml")
 	Each(t, "rules.txt", func(t *testing.T, v Version) {
 		for _, name := range v.Lines(t, "rules.txt") {
-			if !strings.Contains(rules, "alert: "+name+"\n") {
+			if !strings.Contains(rules, "alert: "+name+"\n") && !strings.Contains(rules, "record: "+name+"\n") {
 				t.Errorf("the rule %s is gone", name)
 			}
 		}

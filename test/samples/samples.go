@@ -17,13 +17,14 @@ type Version string
 const (
 	V010 Version = "v0.1.0"
 	V020 Version = "v0.2.0"
+	V030 Version = "v0.3.0"
 )
 
 // Each runs a subtest for each released version that has a sample with this name.
 func Each(t *testing.T, sample string, test func(*testing.T, Version)) {
 	t.Helper()
 	isFound := false
-	for _, v := range []Version{V010, V020} {
+	for _, v := range []Version{V010, V020, V030} {
 		if _, err := os.Stat(v.Path(t, sample)); err == nil {
 			isFound = true
 			t.Run(string(v), func(t *testing.T) { test(t, v) })

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,21 +20,23 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors"
 )
 
-// Released returns a file that version 0.2.0 has written. The test must run in a directory next to agent/alert.
-func Released(t *testing.T, name string) []byte {
+// ReleasedIncident diagnoses a status that a released version has saved, with only the problems of these subjects.
+// It has only three nodes, so that n2, whose status it is, is one of those that send.
+func ReleasedIncident(t *testing.T, saved []byte, subjects ...string) diagnosis.Status {
 	t.Helper()
-	content, err := os.ReadFile(filepath.Join("../../testdata/v0.2.0", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
+	return Diagnose(t, saved, func(s *diagnosis.Status) {
+		s.Problems = slices.DeleteFunc(s.Problems, func(p diagnosis.Problem) bool { return !slices.Contains(subjects, p.Subject) })
+		s.Nodes = slices.DeleteFunc(s.Nodes, func(n diagnosis.Node) bool { return !slices.Contains([]string{"n2", "n3", "n4"}, n.Node) })
+	})
 }
 
-// WithOwnRunbooks is Released with the one intended difference: links lead to the runbooks of the sending agent.
-func WithOwnRunbooks(t *testing.T, name string) []byte {
-	t.Helper()
-	link := regexp.MustCompile(`https://[^"]*(/runbooks/[a-z-]+)\.md`)
-	return link.ReplaceAll(Released(t, name), []byte("http://127.0.0.2:9797$1"))
+// WithOwnLinks returns a sample with links to n2, the agent that has saved the incident. Version 0.2.0 links to the
+// runbooks in the repository, and the samples of 0.3.0 were sent by other agents.
+func WithOwnLinks(sample []byte) []byte {
+	const n2 = "http://127.0.0.2:9797"
+	runbook := regexp.MustCompile(`https://[^"]*(/runbooks/[a-z-]+)\.md`)
+	agent := regexp.MustCompile(`http://127\.0\.0\.\d+:9797`)
+	return agent.ReplaceAll(runbook.ReplaceAll(sample, []byte(n2+"$1")), []byte(n2))
 }
 
 // Incidents returns the saved incidents of the diagnosis, by the name of their file.
