@@ -184,7 +184,7 @@ bench-program:
 	@mkdir -p $(BIN) && $(GO) build -o $(BIN)/bench ./test/bench
 
 .PHONY: bench-agent
-bench-agent: bench-program build packages $(BIN)/grapevine-0.2.0 $(BIN)/etcd $(BIN)/node_exporter $(addprefix $(BIN)/,$(kube)) ## Measure the agent beside 0.2.0 and node_exporter (BENCH_ARGS='--duration=10m')
+bench-agent: bench-program build packages $(BIN)/grapevine-$(baseline) $(BIN)/etcd $(BIN)/node_exporter $(addprefix $(BIN)/,$(kube)) ## Measure the agent beside the latest release and node_exporter (BENCH_ARGS='--duration=10m')
 	@exec $(BIN)/bench agent $(BENCH_ARGS)
 
 .PHONY: bench-scrape

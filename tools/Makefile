@@ -39,10 +39,12 @@ $(BIN)/node_exporter: tools/node_exporter/go.sum
 	@touch $@
 
 # The latest release, as in test/released. It needs the whole history: git fetch --unshallow.
-$(BIN)/grapevine-0.2.0:
+baseline        := 0.3.0
+baseline_commit := c35ce002af2728c602e724226e91c7761d7db52d
+$(BIN)/grapevine-$(baseline):
 	dir=$$(mktemp -d); trap 'rm -r "$$dir"' EXIT; \
-	git -c safe.directory=$(CURDIR) archive b4572c38c870e7fe1190766fc3dc0e478ef97a46 | tar -x -C "$$dir"; \
-	cd "$$dir" && $(build_server) -ldflags '-s -w -X $(version_pkg).Version=0.2.0' -o $@ ./cmd/grapevine
+	git -c safe.directory=$(CURDIR) archive $(baseline_commit) | tar -x -C "$$dir"; \
+	cd "$$dir" && $(build_server) -ldflags '-s -w -X $(version_pkg).Version=$(baseline)' -o $@ ./cmd/grapevine
 
 # Module v0.315.0 is release 3.15.0. Without the tags, a dozen clouds' service discoveries are built in.
 $(BIN)/prometheus $(BIN)/promtool: tools/prometheus/go.sum

@@ -69,10 +69,14 @@ func runAgent(ctx context.Context, o agentOptions, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
+	releasedAsker, err := findAsker(ctx, n.released)
+	if err != nil {
+		return err
+	}
 	mean := meanCost(agents)
 	fmt.Fprintf(out, "case=ratio cpu=%.2f rss=%.2f\n", mean.cpu/exporter.cost.cpu, mean.rss/exporter.cost.rss)
 	fmt.Fprintln(out, "case=ratio_to_release", mean.comparedWith(meanCost(released)))
-	fmt.Fprintln(out, "case=asker_ratio_to_release", agents[asker].cost.comparedWith(meanCost(released)))
+	fmt.Fprintln(out, "case=asker_ratio_to_release", agents[asker].cost.comparedWith(released[releasedAsker].cost))
 	return nil
 }
 

@@ -17,12 +17,19 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/released"
 )
 
-// In the middle of an upgrade, agents of the latest release and of this version name the same causes and
-// know the same facts. One node of each version has each fault.
+// In the middle of an upgrade, agents of a release and of this version name the same causes and know the same
+// facts. One node of each version has each fault. Version 0.2.0 sends its facts as metrics, and 0.1.0 has none.
 func TestMixedVersionsAgree(t *testing.T) {
 	t.Parallel()
 	need.Cluster(t)
-	programs := []string{released.BuildVersion(t, released.Latest).Program, need.Program(t, "grapevine")}
+	for _, version := range released.Versions[1:] {
+		t.Run(version, func(t *testing.T) { expectAgreement(t, version) })
+	}
+}
+
+func expectAgreement(t *testing.T, version string) {
+	t.Helper()
+	programs := []string{released.BuildVersion(t, version).Program, need.Program(t, "grapevine")}
 	for name, test := range map[string]struct {
 		node real.AgentOptions
 		want string

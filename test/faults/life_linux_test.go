@@ -158,7 +158,7 @@ func (c *cluster) routine(ctx context.Context) []task {
 // installReleased replaces the agents by those of the older release.
 func (c *cluster) installReleased(t *testing.T) {
 	older := released.BuildVersion(t, released.Latest)
-	image, err := exec.CommandContext(t.Context(), older.Program, "image", "--name="+containers.FormerRepository+":"+released.Latest).Output()
+	image, err := exec.CommandContext(t.Context(), older.Program, "image", "--name="+containers.Repository+":"+released.Latest).Output()
 	must(t, err)
 	must(t, machine.OnEach(c.Nodes, func(n *machine.Machine) error { return n.WriteFile("/root/image.tar", string(image)) }))
 	must(t, machine.TypeOnEach(t.Context(), c.Nodes, "ctr -n k8s.io images import image.tar && rm image.tar"))

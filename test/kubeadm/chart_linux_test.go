@@ -96,7 +96,7 @@ func (c *Cluster) removeChart(t *testing.T) {
 	if err := c.UninstallGrapevine(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.typeOnServer(t, "kubectl -n kube-system wait pods -l app.kubernetes.io/name=grapevine --for=delete --timeout=5m")
+	c.typeOnServer(t, "kubectl -n kube-system wait pods -l 'app.kubernetes.io/name in (grapevine, grapevine-probe)' --for=delete --timeout=5m")
 	c.typeOnEach(t, "rm -r /var/lib/grapevine")
 }
 

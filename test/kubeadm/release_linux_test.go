@@ -14,9 +14,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/released"
 )
 
-// currentVersion is that to which clusters are upgraded.
-const currentVersion = "0.3.0"
-
 // release has the files that make release writes.
 type release struct {
 	version string
@@ -31,7 +28,7 @@ func TestRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	older := buildRelease(t, cloneOlder(t, repository), released.Latest)
-	current := buildRelease(t, repository, currentVersion)
+	current := buildRelease(t, repository, released.Next)
 	t.Run("files", func(t *testing.T) { current.testFiles(t, repository) })
 
 	c := NeedCluster(t, Options{Workers: 2})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/released"
 )
 
 //go:embed boot.sh
@@ -134,8 +135,8 @@ cp $BINARY $DIR/grapevine-$VERSION-linux-amd64`
 func TestInstall(t *testing.T) {
 	need.Cluster(t, "systemctl", "dpkg", "rpm")
 	m := bootMachine(t)
-	writeRelease(t, filepath.Join(m.sharedDir, "old"), "0.2.0")
-	writeRelease(t, filepath.Join(m.sharedDir, "new"), "0.3.0")
+	writeRelease(t, filepath.Join(m.sharedDir, "old"), released.Latest)
+	writeRelease(t, filepath.Join(m.sharedDir, "new"), released.Next)
 	// The agent tests the disk of etcd, whose directory belongs to another user.
 	m.mustRun("mkdir -p /var/lib/etcd/member/wal; chown -R 100 /var/lib/etcd; chmod -R 700 /var/lib/etcd")
 

@@ -9,16 +9,22 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/need"
 )
 
-// The versions of the releases from which agents are upgraded.
+// Versions for tests of upgrades.
 const (
 	Oldest = "0.1.0"
-	Latest = "0.2.0"
+	Latest = "0.3.0"
+	// Next is what the working tree is called in tests whose package managers need a higher version than Latest.
+	Next = "0.4.0"
 )
 
-// Commits has the source of each version.
+// Versions are all releases, the oldest first.
+var Versions = []string{Oldest, "0.2.0", Latest}
+
+// Commits has the source of each release.
 var Commits = map[string]string{
-	Oldest: "57a93969b7e0c758877289f44a62fe68fd09e5cb",
-	Latest: "b4572c38c870e7fe1190766fc3dc0e478ef97a46",
+	"0.1.0": "57a93969b7e0c758877289f44a62fe68fd09e5cb",
+	"0.2.0": "b4572c38c870e7fe1190766fc3dc0e478ef97a46",
+	"0.3.0": "c35ce002af2728c602e724226e91c7761d7db52d",
 }
 
 // extractCommit writes the files of commit $2 of the repository $1 to the directory $3. The repository may belong
