@@ -101,6 +101,16 @@ func parseEnvironmentFile(content string) map[string]string {
 	return variables
 }
 
+// expansionBudget is how many bytes the values of variables may add to a command. A short text can name a long
+// variable thousands of times.
+type expansionBudget int
+
+// take reports whether the value fits.
+func (left *expansionBudget) take(value string) bool {
+	*left -= expansionBudget(len(value))
+	return *left >= 0
+}
+
 // joinLines joins each line that ends with a backslash with the next one.
 func joinLines(content string) string { return strings.ReplaceAll(content, "\\\n", " ") }
 

@@ -44,9 +44,10 @@ var variableReference = regexp.MustCompile(`\$(?:\(\w+\)|\{\w+\}|\w+)`)
 func (c *container) commandLine() []string {
 	variables := c.variables()
 	words := slices.Concat(c.Command, c.Args)
+	left := expansionBudget(maxFileSize)
 	for i := range words {
 		words[i] = variableReference.ReplaceAllStringFunc(words[i], func(reference string) string {
-			if value, isKnown := variables[strings.Trim(reference, "$(){}")]; isKnown {
+			if value, isKnown := variables[strings.Trim(reference, "$(){}")]; isKnown && left.take(value) {
 				return value
 			}
 			return reference

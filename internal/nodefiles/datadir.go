@@ -2,7 +2,6 @@ package nodefiles
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -21,33 +20,76 @@ var unitDirectories = []string{
 }
 
 // Layouts returns the layouts of all known installers, with the data directories that are configured on this node.
-// They have no files of programs that are turned off here.
+// They have no files of programs that are turned off here. If the node is of one installer, the layouts of others are
+// left out while their paths do not respond.
 func (f Files) Layouts() []distro.Layout {
-	units := f.listUnits()
-	layouts := make([]distro.Layout, 0, len(distro.Layouts))
+	ofUnits, missedUnits := f.Optional().Track()
+	units := ofUnits.listUnits()
+	layouts := make([]configuredLayout, 0, len(distro.Layouts))
 	for _, layout := range distro.Layouts {
-		if len(layout.Marks) > 0 && !slices.ContainsFunc(layout.Marks, f.exists) {
+		if len(layout.Marks) > 0 && !slices.ContainsFunc(layout.Marks, f.Optional().exists) {
 			continue
 		}
+		own, missed := f.Optional().Track()
+		configured := configuredLayout{Layout: own.configure(layout, units), missed: missed.All()}
 		if layout.DataDir != "" {
-			settings := f.readInstallerSettings(&layout, units)
-			if filepath.IsAbs(settings["data-dir"]) {
-				layout.DataDir = filepath.Clean(settings["data-dir"])
-			}
-			layout = layout.In(layout.DataDir)
-			f.applySwitches(&layout, settings)
-		}
-		if f.exists(layout.WorkerMark) {
-			layout.Scheduler = ""
-			layout.Controller = ""
-			layout.Admin = ""
-			layout.Database = ""
+			configured.missed = append(configured.missed, missedUnits.All()...)
 		}
 		// OpenShift has the kubelet's configuration where kubeadm has its kubeconfig.
-		layouts = slices.DeleteFunc(layouts, func(other distro.Layout) bool { return other.Kubelet != "" && other.Kubelet == layout.KubeletConfig })
-		layouts = append(layouts, layout)
+		layouts = slices.DeleteFunc(layouts, func(other configuredLayout) bool { return other.Kubelet != "" && other.Kubelet == layout.KubeletConfig })
+		layouts = append(layouts, configured)
 	}
-	return layouts
+	if len(hangs.current()) > 0 && slices.ContainsFunc(layouts, f.isInstalled) {
+		layouts = slices.DeleteFunc(layouts, f.isForeignAndHangs)
+	}
+	kept := make([]distro.Layout, len(layouts))
+	for i := range layouts {
+		kept[i] = layouts[i].Layout
+		for _, missed := range layouts[i].missed {
+			f.misses.add(missed, !f.isOptional)
+		}
+	}
+	return kept
+}
+
+// configuredLayout is a layout with the settings that it has on this node.
+type configuredLayout struct {
+	distro.Layout
+	missed []*HangError // may have further settings
+}
+
+func (f Files) configure(layout distro.Layout, units []string) distro.Layout {
+	if layout.DataDir != "" {
+		settings := f.readInstallerSettings(&layout, units)
+		if filepath.IsAbs(settings["data-dir"]) {
+			layout.DataDir = filepath.Clean(settings["data-dir"])
+		}
+		layout = layout.In(layout.DataDir)
+		f.applySwitches(&layout, settings)
+	}
+	if f.exists(layout.WorkerMark) {
+		layout.Scheduler = ""
+		layout.Controller = ""
+		layout.Admin = ""
+		layout.Database = ""
+	}
+	return layout
+}
+
+func (f Files) isInstalled(l configuredLayout) bool {
+	return l.Installer != "" && slices.ContainsFunc([]string{l.Kubelet, l.Admin}, f.Optional().exists)
+}
+
+// isForeignAndHangs reports whether a layout has no kubeconfig here, and has a path that does not respond.
+func (f Files) isForeignAndHangs(l configuredLayout) bool {
+	own, missed := f.Optional().Track()
+	if l.Installer == "" || own.isInstalled(l) {
+		return false
+	}
+	for _, path := range []string{l.DataDir, l.Manifests, l.KubeletConfig, l.Scheduler, l.Controller, l.APIServer, l.Etcd} {
+		own.exists(path)
+	}
+	return len(l.missed) > 0 || len(missed.All()) > 0
 }
 
 // readInstallerSettings returns the settings of k3s, RKE2 or k0s by the names of their flags. It reads the unit instead of the
@@ -80,7 +122,7 @@ func (f Files) readInstallerConfig(config string) map[string]string {
 	for _, file := range f.Glob(config, config+".d/*.y*ml") {
 		var values map[string]yaml.Node
 		content, err := f.Read(file)
-		if err != nil || yaml.Unmarshal(content, &values) != nil {
+		if err != nil || decodeSettings(content, &values) != nil {
 			continue
 		}
 		for name, value := range values {
@@ -104,15 +146,10 @@ func (f Files) listUnits() []string {
 	}
 	var units []string
 	for _, path := range unitDirectories {
-		directory, err := os.Open(f.ResolvedPath(path))
-		if err != nil {
-			continue // most nodes do not have all of them
-		}
-		names, _ := directory.Readdirnames(-1)
-		_ = directory.Close()
-		names = slices.DeleteFunc(names, func(name string) bool { return filepath.Ext(name) != ".service" || !isOfInstaller(name) })
-		slices.Sort(names)
-		for _, name := range names {
+		for _, name := range f.listNames(path) {
+			if filepath.Ext(name) != ".service" || !isOfInstaller(name) {
+				continue
+			}
 			units = append(units, filepath.Join(path, name))
 		}
 	}

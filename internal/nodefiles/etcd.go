@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
@@ -79,14 +77,16 @@ var etcdSettings = []string{
 	"wal-dir",
 }
 
-// Etcd returns the first of EtcdMembers. The error wraps ErrAbsent if there is none.
+// Etcd returns the first of EtcdMembers. The error wraps ErrAbsent if there is none, and is a *HangError
+// if that is not known.
 func (f Files) Etcd() (Etcd, error) {
+	f, missed := f.Track()
 	members := f.EtcdMembers()
 	if len(members) == 0 {
 		if err := turnedOff(f.Layouts(), distro.Etcd); err != nil {
 			return Etcd{}, err
 		}
-		return Etcd{}, fmt.Errorf("etcd is %w: no installer has configured it here", ErrAbsent)
+		return Etcd{}, missed.Or(fmt.Errorf("etcd is %w: no installer has configured it here", ErrAbsent))
 	}
 	return members[0].Etcd, nil
 }
@@ -182,7 +182,7 @@ func (f Files) readEtcdConfigFile(file string) map[string]string {
 		Client   map[string]string `yaml:"client-transport-security"`
 	}
 	content, _ := f.Read(file) // k0s: a directory
-	_ = yaml.Unmarshal(content, &config)
+	_ = decodeSettings(content, &config)
 	settings := make(map[string]string)
 	for _, name := range etcdSettings {
 		if value, ok := config.Settings[name].(string); ok {

@@ -36,8 +36,9 @@ func (f Files) Kubeconfigs(component string) KubeconfigPaths {
 	return found
 }
 
-// HasKubelet returns nil if there is a kubelet on this node. Otherwise the error wraps ErrAbsent.
+// HasKubelet returns nil if there is a kubelet on this node. Otherwise the error wraps ErrAbsent, or is a *HangError.
 func (f Files) HasKubelet() error {
+	f, missed := f.Track()
 	hasKubeconfig, hasConfig := f.findKubeletFiles()
 	if hasKubeconfig || hasConfig {
 		return nil
@@ -45,14 +46,15 @@ func (f Files) HasKubelet() error {
 	if err := turnedOff(f.Layouts(), distro.Kubelet); err != nil {
 		return err
 	}
-	return fmt.Errorf("a kubelet is %w: no configuration of one was found", ErrAbsent)
+	return missed.Or(fmt.Errorf("a kubelet is %w: no configuration of one was found", ErrAbsent))
 }
 
 // Standalone reports whether the kubelet of this node runs without a cluster, as on the
 // hosts of an external etcd.
 func (f Files) Standalone() bool {
+	f, missed := f.Track()
 	hasKubeconfig, hasConfig := f.findKubeletFiles()
-	return !hasKubeconfig && hasConfig
+	return !hasKubeconfig && hasConfig && missed.Needed() == nil
 }
 
 // findKubeletFiles reports which files a kubelet has on this node.

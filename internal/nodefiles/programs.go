@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
@@ -66,7 +64,7 @@ func (f Files) KubeconfigOf(program string) (string, Volumes) {
 			} `yaml:"clientConnection"`
 		}
 		content, _ := f.Read(c.onNode(c.flags["config"])) // only a scheduler may have one
-		_ = yaml.Unmarshal(content, &config)
+		_ = decodeSettings(content, &config)
 		if path := c.onNode(cmp.Or(config.ClientConnection.Kubeconfig, c.flags["kubeconfig"])); f.exists(path) {
 			return path, c.volumes
 		}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
@@ -33,12 +31,14 @@ type Instance struct {
 	Embedded bool
 }
 
-// StaticPod finds a program of the control plane. The error wraps ErrAbsent if it does not run here.
+// StaticPod finds a program of the control plane. The error wraps ErrAbsent if it does not run here, and is a
+// *HangError if that is not known.
 // Flags for the leader election also have what the program's configuration file sets.
 func (f Files) StaticPod(program string) (Instance, error) {
 	if flags, isKnown := f.startedWith(program, "", controlPlaneFlags); isKnown {
 		return Instance{Flags: f.addLeaderElection(flags)}, nil
 	}
+	f, missed := f.Track()
 	layouts := f.Layouts()
 	if err := turnedOff(layouts, distro.Program(program)); err != nil {
 		return Instance{}, err
@@ -62,10 +62,13 @@ func (f Files) StaticPod(program string) (Instance, error) {
 		}
 		if f.exists(layout.Kubeconfig(distro.Program(program))) {
 			isManifestMissing := layout.Manifests != "" && layout.DataDir == "" // RKE2 writes its own at each start
-			return Instance{Embedded: !isManifestMissing}, nil
+			if isManifestMissing {
+				return Instance{}, missed.Or(nil)
+			}
+			return Instance{Embedded: true}, nil
 		}
 	}
-	return Instance{}, fmt.Errorf("%s is %w: it has no manifest", program, ErrAbsent)
+	return Instance{}, missed.Or(fmt.Errorf("%s is %w: it has no manifest", program, ErrAbsent))
 }
 
 // addLeaderElection adds the settings in the file that the flag --config names. They are for flags that are
@@ -82,7 +85,7 @@ func (f Files) addLeaderElection(flags map[string]string) map[string]string {
 		} `yaml:"leaderElection"`
 	}
 	content, err := f.Read(flags["config"])
-	if err != nil || yaml.Unmarshal(content, &config) != nil {
+	if err != nil || decodeSettings(content, &config) != nil {
 		// The lease may have any name. Without this flag nobody expects the usual one.
 		if flags["leader-elect"] == "true" && flags["leader-elect-resource-name"] == "" {
 			delete(flags, "leader-elect")

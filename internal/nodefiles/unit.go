@@ -1,6 +1,7 @@
 package nodefiles
 
 import (
+	"maps"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -26,10 +27,10 @@ func (f Files) readUnitCommand(file, program string) command {
 		case "ExecStart":
 			start = value
 		case "Environment":
-			variables = merge(variables, parseVariables(splitWords(value)))
+			maps.Copy(variables, parseVariables(splitWords(value)))
 		case "EnvironmentFile":
 			content, _ := f.Read(strings.TrimPrefix(value, "-"))
-			variables = merge(variables, parseEnvironmentFile(string(content)))
+			maps.Copy(variables, parseEnvironmentFile(string(content)))
 		}
 	}
 	args := expandVariables(splitWords(start), variables)
@@ -59,14 +60,21 @@ var (
 
 // expandVariables replaces variables as systemd does: ${NAME} within a word, and $NAME by any number of words.
 func expandVariables(words []string, variables map[string]string) []string {
+	left := expansionBudget(maxFileSize)
+	valueOf := func(name string) string {
+		if !left.take(variables[name]) {
+			return ""
+		}
+		return variables[name]
+	}
 	var expanded []string
 	for _, word := range words {
 		if whole := wholeVariable.FindStringSubmatch(word); whole != nil {
-			expanded = append(expanded, splitWords(variables[whole[1]])...)
+			expanded = append(expanded, splitWords(valueOf(whole[1]))...)
 			continue
 		}
 		expanded = append(expanded, bracedVariable.ReplaceAllStringFunc(word, func(variable string) string {
-			return variables[strings.Trim(variable, "${}")]
+			return valueOf(strings.Trim(variable, "${}"))
 		}))
 	}
 	return expanded

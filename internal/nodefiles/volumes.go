@@ -57,7 +57,7 @@ func (f Files) readVolumes(process string) Volumes {
 }
 
 func (f Files) leadsToAny(path string, targets []string) bool {
-	target, err := f.Follow(path)
+	target, err := f.Optional().Follow(path)
 	return err == nil && slices.Contains(targets, target)
 }
 
