@@ -48,11 +48,15 @@ type installationReport struct {
 
 func (a *Agent) readInstallation(step func(string)) (installationReport, error) {
 	step("reading the files of the node")
-	found := installationReport{Installation: a.cfg.Paths.Installation()}
+	files, missed := a.cfg.Paths.Track()
+	found := installationReport{Installation: files.Installation()}
 	found.Pod = kube.IsInPod()
 	found.facts = installationFacts(found.LabelValues())
 	if found.Server {
-		found.facts = append(found.facts, a.cfg.Paths.EtcdServerFacts()...)
+		found.facts = append(found.facts, files.EtcdServerFacts()...)
+	}
+	if a.installation.Load() != nil { // what was found before holds
+		return found, missed.Or(nil)
 	}
 	return found, nil
 }

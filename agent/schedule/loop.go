@@ -8,6 +8,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
@@ -31,9 +32,10 @@ type loop struct {
 	schedule *Schedule
 	record   *record
 	job      Job
-	env      check.Env // of the last start
-	runCheck check.Run // nil: the check has not been started
-	began    time.Time // when the last run or start began
+	env      check.Env            // of the last start
+	runCheck check.Run            // nil: the check has not been started
+	began    time.Time            // when the last run or start began
+	missed   *nodefiles.HangError // what the last start has done without; may be nil
 	glances  glances
 	logs     *logLines
 	runNow   chan struct{} // has an element after the check has called Env.RunNow
@@ -60,7 +62,7 @@ func (l *loop) run(ctx context.Context) {
 			return
 		}
 		l.began = time.Now()
-		if l.runCheck == nil {
+		if l.runCheck == nil || (l.missed != nil && l.missed.IsOver()) {
 			if err := l.startCheck(ctx); err != nil {
 				due = l.began.Add(l.handleStartError(ctx, err))
 				continue
@@ -80,7 +82,7 @@ func (l *loop) startCheck(ctx context.Context) (err error) {
 	started := make(chan struct{})
 	go func() {
 		defer close(started)
-		l.runCheck, err = l.job.start(&l.env)
+		l.runCheck, l.missed, err = l.job.start(&l.env)
 	}()
 	l.waitUntilDone(ctx, started, errStartHangs)
 	return err

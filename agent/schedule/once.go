@@ -56,7 +56,7 @@ const maxPendingRuns = 4
 // could not be started.
 func (j *Job) startAndExecute(ctx context.Context, env check.Env) (o outcome, startErr error) {
 	run, startErr := blocking.Try(func() (check.Run, error) {
-		run, err := j.start(&env)
+		run, _, err := j.start(&env)
 		if err != nil {
 			env.Close()
 		}

@@ -87,7 +87,7 @@ func (j *Job) runAnew(ctx context.Context, env check.Env) outcome {
 	env.Logger = log.NewNopLogger() // each start would log the same lines
 	env.Pods = nil                  // only the regular runs update the index
 	defer env.Close()
-	run, err := j.start(&env)
+	run, _, err := j.start(&env)
 	if err != nil {
 		return outcome{err: err}
 	}

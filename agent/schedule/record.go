@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,8 +126,8 @@ func (rec *record) addMissing(results map[string]health.Result, o outcome, now t
 			continue
 		}
 		reason := "it took too long"
-		if o.err != nil {
-			reason = o.err.Error()
+		if err := cmp.Or(o.err, o.Missed); err != nil {
+			reason = err.Error()
 		}
 		results[name] = rec.unknownResult(name, fmt.Sprintf("the last run of the check %s has no result for %s", rec.fullName(), name), reason, now)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // outcome is what one run of a check has found, and how it ended.
@@ -67,10 +68,11 @@ func (e *execution) finishedOutcome(timeout time.Duration) outcome {
 	if e.interrupted && errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("not finished within its timeout of %v: %w", timeout, err)
 	}
+	content := e.report.Close(err == nil)
 	return outcome{
-		Content: e.report.Close(err == nil),
+		Content: content,
 		err:     err,
-		partial: e.interrupted || err != nil,
+		partial: e.interrupted || err != nil || content.Missed != nil,
 		took:    time.Since(e.began),
 	}
 }
@@ -85,16 +87,39 @@ func (e *execution) overdueOutcome() outcome {
 	}
 }
 
-// start starts the check with its settings.
-func (j *Job) start(env *check.Env) (run check.Run, err error) {
-	err = j.recoverPanic(env.Logger, func() (startErr error) {
+// start starts the check with its settings. A path that does not respond is never taken for a subject that is
+// absent. missed is such a path if the check has started without it.
+func (j *Job) start(env *check.Env) (_ check.Run, missed *nodefiles.HangError, err error) {
+	var run check.Run
+	var misses *nodefiles.Misses
+	env.Files, misses = env.Files.Track()
+	start := func() (startErr error) {
 		run, startErr = j.Configured.Start(env)
 		return startErr
-	})
-	if err != nil {
-		return nil, err
 	}
-	return run, nil
+	err = j.recoverPanic(env.Logger, start)
+	if misses.Needed() != nil { // now that the path is known to hang, it may turn out to be of another installer
+		env.Close()
+		misses.Reset()
+		err = j.recoverPanic(env.Logger, start)
+	}
+	if err != nil {
+		return nil, nil, unlessMissed(err, misses)
+	}
+	return func(ctx context.Context, r *check.Report) error {
+		misses.Reset()
+		err := run(ctx, r)
+		r.Missed(misses.Or(nil))
+		return unlessMissed(err, misses)
+	}, misses.Needed(), nil
+}
+
+// unlessMissed replaces an error which says that a subject is absent, if that is not certain.
+func unlessMissed(err error, misses *nodefiles.Misses) error {
+	if errors.Is(err, check.ErrAbsent) && !errors.Is(err, check.ErrTurnedOff) {
+		return misses.Or(err)
+	}
+	return err
 }
 
 // recoverPanic calls f. It logs a panic and returns it as an error.

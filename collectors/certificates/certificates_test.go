@@ -309,7 +309,7 @@ func TestFileNames(t *testing.T) {
 	}
 }
 
-// TestDiskThatHangs keeps the verdicts on the other files.
+// TestDiskThatHangs goes on judging the other files.
 func TestDiskThatHangs(t *testing.T) {
 	t.Parallel()
 	disk := real.NeedSlowDisk(t)
@@ -330,8 +330,8 @@ func TestDiskThatHangs(t *testing.T) {
 		return s.Verdict(hangs).Subject != "" && s.Verdict(hangs).Status != health.OK
 	})
 	got.Expect(hangs, health.Unknown, "cannot be read: its disk has not responded for ")
-	if !slices.Contains(got.Unchanged, authority.CAFile()) {
-		t.Errorf("unchanged: %q", got.Unchanged)
+	if other := got.Verdict(authority.CAFile()); other.Subject == "" || other.Status != health.OK {
+		t.Errorf("the other file: %+v", other)
 	}
 }
 

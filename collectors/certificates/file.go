@@ -59,10 +59,12 @@ func (f *file) parse(stored []byte, files nodefiles.Files) error {
 
 // appendEmbedded appends the certificates and keys that are embedded in a kubeconfig.
 func (f *file) appendEmbedded(content []byte) []byte {
-	for _, match := range embedded.FindAllSubmatch(content, -1) {
+	matches := embedded.FindAllSubmatch(content, -1)
+	content = slices.Clip(content) // it may be what is stored
+	for _, match := range matches {
 		f.kubeconfig = true
 		decoded, _ := base64.StdEncoding.DecodeString(string(match[1])) // if it is malformed, it has no certificate
-		content = slices.Concat(content, []byte("\n"), decoded)
+		content = append(append(content, '\n'), decoded...)
 	}
 	return content
 }

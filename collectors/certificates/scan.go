@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -65,9 +63,8 @@ func withoutEmbedded(content string) string {
 
 // scanner reads files, and the files that are named in them.
 type scanner struct {
-	files   nodefiles.Files
-	ignore  []pattern
-	setStep func(path string) // names what is read next, which is reported if its disk hangs
+	files  nodefiles.Files
+	ignore []pattern
 
 	queue  []string
 	queued map[string]bool // also those that are no longer in the queue
@@ -79,36 +76,35 @@ type scanner struct {
 
 // readFiles reads the configuration of all components, and the files to which it leads. Then it
 // reads the configured paths.
-func (c *checker) readFiles(setStep func(string)) ([]*file, error) {
-	s := &scanner{files: c.env.Files, ignore: c.Ignore, setStep: setStep, queued: map[string]bool{}, read: map[string]bool{}}
+func (c *checker) readFiles(files nodefiles.Files) []*file {
+	s := &scanner{files: files, ignore: c.Ignore, queued: map[string]bool{}, read: map[string]bool{}}
 	s.addComponents()
 	var adminFiles []string
-	for _, layout := range c.env.Files.Layouts() {
+	for _, layout := range files.Layouts() {
 		adminFiles = append(adminFiles, layout.Admin)
 		patterns := []string{layout.KubeletConfig, layout.Kubelet, layout.Scheduler, layout.Controller, layout.Admin}
 		for _, p := range append(patterns, layout.Certificates...) {
 			if path.IsAbs(p) { // others are empty
-				s.addPattern(p)
+				s.add(s.expand(p)...)
 			}
 		}
 	}
-	for _, etcd := range c.env.Files.EtcdMembers() {
+	for _, etcd := range files.EtcdMembers() {
 		s.add(etcd.Config, etcd.CA, etcd.Cert)
 	}
 	s.readQueue(false)
 	for _, p := range c.Paths {
-		s.addPattern(string(p))
+		s.add(s.expand(string(p))...)
 	}
 	s.readQueue(true)
 	for _, f := range s.found {
 		f.forAdmins = slices.Contains(adminFiles, f.path)
 	}
-	return s.found, nil
+	return s.found
 }
 
 // addComponents adds the files with which the static pods and the running components are started.
 func (s *scanner) addComponents() {
-	s.setStep("the directory of the static pods")
 	s.volumes = make(map[string]nodefiles.Volumes)
 	invocations, unreadable := s.files.Invocations()
 	for _, invocation := range invocations {
@@ -137,19 +133,16 @@ func (s *scanner) add(paths ...string) {
 	}
 }
 
-func (s *scanner) addPattern(pattern string) {
-	s.setStep(pattern)
-	s.add(s.expand(pattern)...)
-}
-
 // readQueue ends when the queue is empty or too many files have been read. configured says that the
 // user has named the files.
 func (s *scanner) readQueue(configured bool) {
 	for ; len(s.queue) > 0; s.queue = s.queue[1:] {
 		name := s.queue[0]
-		s.setStep(name)
+		if matchesAny(s.ignore, name) {
+			continue
+		}
 		resolved, err := s.files.Follow(name)
-		if s.read[resolved] || matchesAny(s.ignore, name) {
+		if s.read[resolved] {
 			continue
 		}
 		if len(s.read) == maxFiles {
@@ -185,33 +178,37 @@ func (s *scanner) readFile(f *file) error {
 // Such a file may exist only in a container, and need not be a certificate.
 func shouldBeReadable(f *file) bool {
 	isCertificate := path.Ext(f.path) == ".crt" && !errors.Is(f.err, fs.ErrNotExist)
-	return isCertificate || errors.Is(f.err, fs.ErrPermission)
+	return isCertificate || errors.Is(f.err, fs.ErrPermission) || nodefiles.IsHang(f.err)
 }
 
 // expand returns the files that match a pattern or that are in a directory. For any other path it
 // returns the path itself.
 func (s *scanner) expand(pattern string) []string {
-	directory, err := s.files.Follow(path.Dir(pattern))
-	if err != nil {
+	if _, err := s.files.Follow(path.Dir(pattern)); err != nil {
 		return []string{pattern} // reading it will return the reason
 	}
 	if hasWildcards(path.Base(pattern)) {
 		return s.files.Glob(pattern)
 	}
-	root := s.files.Path(path.Join(directory, path.Base(pattern)))
-	if info, err := os.Stat(root); err != nil || !info.IsDir() {
+	if info, err := s.files.Optional().Stat(pattern); err != nil || !info.IsDir() {
 		return []string{pattern}
 	}
-	var found []string
-	_ = filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error { // skips what cannot be read
-		relative, _ := filepath.Rel(root, name)
-		if err == nil && !entry.IsDir() && fileName.MatchString(relative) {
-			found = append(found, path.Join(pattern, relative))
+	return s.appendFiles(nil, pattern)
+}
+
+// appendFiles appends the files in and below a directory that may have certificates. It skips what cannot be read.
+func (s *scanner) appendFiles(found []string, directory string) []string {
+	entries, _ := s.files.ReadDir(directory)
+	for _, entry := range entries {
+		name := path.Join(directory, entry.Name())
+		switch {
+		case len(found) > maxFiles:
+			return found
+		case entry.IsDir():
+			found = s.appendFiles(found, name)
+		case fileName.MatchString(name):
+			found = append(found, name)
 		}
-		if len(found) > maxFiles {
-			return fs.SkipAll
-		}
-		return nil
-	})
+	}
 	return found
 }

@@ -32,6 +32,7 @@ type Content struct {
 	Families   []*dto.MetricFamily // written by others: see the check textfile
 	Pending    bool                // see Report.Pending
 	RepeatSoon bool                // see Report.RepeatSoon
+	Missed     error               // see Report.Missed
 }
 
 // Verdict is the result for one subject, with all that was found, worst first.
@@ -76,6 +77,12 @@ func (r *Report) Pending() {
 // a problem that may be over long before.
 func (r *Report) RepeatSoon() {
 	r.write(func(c *Content) { c.RepeatSoon = true })
+}
+
+// Missed says that the run may have left out subjects, because a path did not respond. The agent calls it for
+// the paths of Env.Files.
+func (r *Report) Missed(why error) {
+	r.write(func(c *Content) { c.Missed = why })
 }
 
 // State says that the node is in a state that excuses findings.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -113,7 +112,7 @@ func (t *tokens) readSigningKey() (key publicKey, written time.Time) {
 		return key, written
 	}
 	content, readErr := t.env.Files.Read(t.signingKey)
-	info, statErr := os.Stat(t.env.Files.ResolvedPath(t.signingKey))
+	info, statErr := t.env.Files.Stat(t.signingKey)
 	if errors.Join(readErr, statErr) != nil {
 		return key, written
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
@@ -51,7 +52,13 @@ func (f *file) run(ctx context.Context, r *result) {
 
 // findNewest returns nil if there is no such file.
 func (f *file) findNewest(ctx context.Context, files nodefiles.Files) (fs.FileInfo, error) {
-	path := files.ResolvedPath(string(f.Path))
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
+		files.Patience = time.Until(deadline) * 3 / 4 // the path may well be on a network file system
+	}
+	return nodefiles.UseLocal(files, files.ResolvedPath(string(f.Path)), func(path string) (fs.FileInfo, error) { return f.search(ctx, path) })
+}
+
+func (f *file) search(ctx context.Context, path string) (fs.FileInfo, error) {
 	paths := []string{path}
 	if strings.ContainsAny(string(f.Path), `*?[\`) {
 		paths, _ = filepath.Glob(path) // Validate has checked the pattern

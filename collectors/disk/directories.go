@@ -64,6 +64,7 @@ const (
 // measured come first, because the first directory on a file system determines what is done there.
 func (s *settings) directories(env *check.Env) []*directory {
 	list := directoryList{files: env.Files}
+	list.files.Patience = nodefiles.Forever // how long a directory hangs is a result of this check
 	for _, path := range s.Paths {
 		list.add(purpose{contents: string(path), measureWrite: true}, string(path))
 	}

@@ -50,8 +50,7 @@ func (l *serverList) add(s server) {
 
 // findServers returns the servers to query, and the files that name some of them. It reads the files
 // each time, because a DHCP client or an operator can change them.
-func (c *checker) findServers() ([]*server, []resolvFile) {
-	kubelet := c.env.Files.Kubelet()
+func (c *checker) findServers(kubelet nodefiles.KubeletConfig) ([]*server, []resolvFile) {
 	clusterName := dns.Fqdn("kubernetes.default.svc." + cmp.Or(c.ClusterDomain, kubelet.ClusterDomain, "cluster.local"))
 	var servers serverList
 	for _, addr := range c.clusterDNSAddrs(kubelet) {

@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/pki"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
 )
 
@@ -218,7 +219,9 @@ func (m *member) prepare() bool {
 	m.close()
 	m.tlsConfig = nil
 	if m.tlsFiles != nil {
-		m.tlsConfig, m.filesErr = m.tlsFiles.Config()
+		m.tlsConfig, m.filesErr = m.tlsFiles.ConfigFrom(func(file string) ([]byte, error) {
+			return nodefiles.UseLocal(nodefiles.Default(), file, pki.ReadFile)
+		})
 		if m.filesErr != nil {
 			return false
 		}

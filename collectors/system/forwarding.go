@@ -35,7 +35,7 @@ func (c *checker) forwardsForPods() bool {
 	if mark == "" {
 		return true
 	}
-	_, err := os.Stat(c.env.Files.Path(mark))
+	_, err := c.env.Files.Stat(mark)
 	return err == nil
 }
 

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -49,7 +50,7 @@ func unneededUnits(files nodefiles.Files) []string {
 		unneeded = append(unneeded, "etcd.service") // etcd is a static pod or a part of the distribution
 	}
 	hasOtherKubelet := len(installation.Distro().Units) > 0
-	if hasOtherKubelet || files.HasKubelet() != nil { // before a node joins a cluster, its kubelet cannot start
+	if hasOtherKubelet || errors.Is(files.HasKubelet(), nodefiles.ErrAbsent) { // before a node joins a cluster, its kubelet cannot start
 		unneeded = append(unneeded, "kubelet.service")
 	}
 	return unneeded

@@ -11,9 +11,7 @@ import (
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/pki"
 )
@@ -116,7 +114,13 @@ func nodeSources(files nodefiles.Files, kubeconfigs []string) []source {
 
 // exists reports whether there is a file, even if this user may not see it.
 func exists(path string) bool {
-	_, err := os.Stat(path)
+	_, err := nodefiles.UseLocal(nodefiles.Default(), path, os.Stat)
+	return !errors.Is(err, os.ErrNotExist)
+}
+
+// mayHave is like exists for a path of the source.
+func (s source) mayHave(path string) bool {
+	_, err := s.files.Follow(path)
 	return !errors.Is(err, os.ErrNotExist)
 }
 
@@ -128,53 +132,32 @@ func (s source) read() (*credentials, error) {
 		found.config, err = rest.InClusterConfig() // client-go reads the token again when it changes
 		return found, err
 	}
-	var paths []string
-	for _, path := range s.kubeconfigs {
-		paths = append(paths, s.files.ResolvedPath(path))
-	}
-	if err := checkSizes(maxKubeconfig, paths...); err != nil {
+	merged, err := s.readKubeconfigs()
+	if err != nil {
 		return nil, err
-	}
-	// Load merges the files that it can read, and returns an error for the others.
-	merged, err := (&clientcmd.ClientConfigLoadingRules{Precedence: paths}).Load()
-	if merged == nil || clientcmdapi.IsConfigEmpty(merged) {
-		return nil, cmp.Or(err, errors.New("it is missing or empty"))
 	}
 	for _, cluster := range merged.Clusters {
 		found.relocateFiles(clientcmd.GetClusterFileReferences(cluster))
 	}
 	for _, user := range merged.AuthInfos {
 		found.relocateFiles(clientcmd.GetAuthInfoFileReferences(user))
-		if err := checkSizes(limited.SettingsFile, user.TokenFile); err != nil {
-			return nil, err
-		}
 	}
-	found.fingerprint = found.fingerprintFiles()
-	found.config, err = clientcmd.NewDefaultClientConfig(*merged, &clientcmd.ConfigOverrides{}).ClientConfig()
-	if err != nil {
+	if err := s.tryReferences(merged); err != nil {
 		return nil, err
 	}
-	return found, loadTLSFiles(found.config)
-}
-
-// maxKubeconfig is in bytes. The file of an administrator may have hundreds of clusters.
-const maxKubeconfig = 8 << 20
-
-// checkSizes is for files that client-go reads without a limit.
-func checkSizes(limit int64, paths ...string) error {
-	for _, path := range paths {
-		if err := limited.CheckFile(path, limit); err != nil {
-			return err
+	found.fingerprint, _ = found.fingerprintFiles() // if it is not complete, the files are read again
+	found.config, err = nodefiles.UseLocal(s.files, s.files.ResolvedPath(s.kubeconfigs[0]), func(string) (*rest.Config, error) {
+		config, err := clientcmd.NewDefaultClientConfig(*merged, &clientcmd.ConfigOverrides{}).ClientConfig()
+		if err != nil {
+			return nil, err
 		}
-	}
-	return nil
+		return config, loadTLSFiles(config)
+	})
+	return found, err
 }
 
 // loadTLSFiles reads the files with certificates and keys that a configuration names.
 func loadTLSFiles(config *rest.Config) error {
-	if err := checkSizes(limited.SettingsFile, config.CAFile, config.CertFile, config.KeyFile); err != nil {
-		return err
-	}
 	if err := rest.LoadTLSFiles(config); err != nil {
 		return err
 	}
@@ -192,7 +175,7 @@ func (c *credentials) relocateFiles(references []*string) {
 			continue
 		}
 		path := "/" + strings.TrimPrefix(strings.TrimPrefix(*reference, root), "/")
-		if onNode := c.source.volumes.OnNode(path); onNode != path && exists(c.source.files.ResolvedPath(onNode)) {
+		if onNode := c.source.volumes.OnNode(path); onNode != path && c.source.mayHave(onNode) {
 			path = onNode
 		}
 		c.referencedFiles = append(c.referencedFiles, path)

@@ -16,7 +16,7 @@ func (c *Client) Token(ctx context.Context) string {
 		return ""
 	}
 	token := current.config.BearerToken
-	if renewed, err := limited.ReadFile(current.config.BearerTokenFile, limited.SettingsFile); err == nil {
+	if renewed, err := current.source.readFile(current.config.BearerTokenFile, limited.SettingsFile); err == nil {
 		token = strings.TrimSpace(string(renewed))
 	}
 	parts := strings.Split(token, ".")

@@ -3,11 +3,9 @@ package lasterror
 import (
 	"cmp"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
@@ -25,17 +23,8 @@ const podLogs = "/var/log/pods"
 // node reads the logs of a node.
 type node struct{ nodefiles.Files }
 
-// open does not hang on a FIFO.
-func (n node) open(path string) (*os.File, error) {
-	resolved, err := n.Follow(path)
-	if err != nil {
-		return nil, err
-	}
-	return os.OpenFile(n.Path(resolved), os.O_RDONLY|syscall.O_NONBLOCK, 0)
-}
-
 func (n node) modified(path string) time.Time {
-	stat, err := os.Stat(n.ResolvedPath(path))
+	stat, err := n.Stat(path)
 	if err != nil {
 		return time.Time{}
 	}
@@ -54,17 +43,13 @@ func (n node) newest(paths []string, limit int) []string {
 
 // tail returns the last lines of a file, and none if it cannot be read.
 func (n node) tail(path string) (lines []string, isTruncated bool) {
-	file, err := n.open(path)
+	file, err := n.Open(path)
 	if err != nil {
 		return nil, false
 	}
 	defer file.Close()
-	stat, err := file.Stat()
-	if err != nil || !stat.Mode().IsRegular() {
-		return nil, false
-	}
-	start := max(0, stat.Size()-maxTail)
-	content := make([]byte, stat.Size()-start)
+	start := max(0, file.Info.Size()-maxTail)
+	content := make([]byte, file.Info.Size()-start)
 	length, _ := file.ReadAt(content, start) // it may have been rotated since
 	lines = strings.FieldsFunc(string(content[:length]), func(r rune) bool { return r == '\n' })
 	skipped := max(0, len(lines)-maxLines)

@@ -22,15 +22,20 @@ const (
 	lateLead  = 10 * time.Minute
 )
 
-// Find returns the masked line that explains a problem of this node, or nil. It hangs if the disk does.
+// patience is how long a log may take to respond. Logs are rarely in the cache, and no result waits for them.
+const patience = 3 * time.Second
+
+// Find returns the masked line that explains a problem of this node, or nil.
 func Find(ctx context.Context, files nodefiles.Files, kind *fault.Kind, problem *health.Result) *health.LogLine {
 	if kind.RunsOn != fault.AllNodes && isRemote(problem.Subject) {
 		return nil
 	}
+	files.Patience = patience
+	files, missed := files.Track()
 	for _, declared := range kind.LogsFor(problem.Form) {
 		q := newQuestion(kind, declared, problem)
 		for _, log := range (node{files}).read(ctx, declared, problem) {
-			if r, ok := q.choose(log); ok {
+			if r, ok := q.choose(log); ok && missed.Needed() == nil { // a newer line may be in what does not respond
 				return r.line(log.source)
 			}
 		}

@@ -75,12 +75,12 @@ func (n node) readJournal(ctx context.Context, field journal.Field, unit string,
 		paths = append(paths, n.Glob(machine+"/system*.journal*")...)
 	}
 	for _, path := range n.newest(paths, maxJournalFiles) {
-		file, err := n.open(path)
+		file, err := n.Open(path)
 		if err != nil {
 			continue
 		}
 		entries = append(entries, journal.Last(ctx, file, field, unit, limit)...)
-		_ = file.Close()
+		file.Close()
 	}
 	slices.SortStableFunc(entries, func(a, b journal.Entry) int { return b.Time.Compare(a.Time) })
 	size := 0

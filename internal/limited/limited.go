@@ -50,8 +50,8 @@ func (r *reader) Read(p []byte) (int, error) {
 
 // ReadFile is like os.ReadFile, for a file or a pipe with at most limit bytes. Its errors are of type *fs.PathError.
 func ReadFile(name string, limit int64) ([]byte, error) {
-	if err := CheckFile(name, limit); err != nil {
-		return nil, err
+	if info, err := os.Stat(name); err == nil && info.Size() > limit {
+		return nil, fileTooLarge(name, limit)
 	}
 	file, err := os.Open(name)
 	if err != nil {
@@ -63,14 +63,6 @@ func ReadFile(name string, limit int64) ([]byte, error) {
 		return nil, fileTooLarge(name, limit)
 	}
 	return content, err
-}
-
-// CheckFile returns an error only if a file has more than limit bytes. It is for files that a library reads.
-func CheckFile(name string, limit int64) error {
-	if info, err := os.Stat(name); err == nil && info.Size() > limit {
-		return fileTooLarge(name, limit)
-	}
-	return nil
 }
 
 func fileTooLarge(name string, limit int64) error {

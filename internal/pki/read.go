@@ -17,11 +17,16 @@ func ReadFile(file string) ([]byte, error) {
 
 // LoadKeyPair reads a certificate and its key, in any form that ToPEM accepts.
 func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := ReadFile(certFile)
+	return LoadKeyPairFrom(ReadFile, certFile, keyFile)
+}
+
+// LoadKeyPairFrom is like LoadKeyPair, with another function in place of ReadFile.
+func LoadKeyPairFrom(read func(file string) ([]byte, error), certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := read(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := ReadFile(keyFile)
+	key, err := read(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

@@ -1,6 +1,7 @@
 package probepod
 
 import (
+	"os"
 	"path"
 	"strings"
 
@@ -20,8 +21,12 @@ func Find(files nodefiles.Files, namespace string) *Pod {
 	for _, logs := range files.Glob("/var/log/pods/" + namespace + "_*-probe-*") {
 		uid := logs[strings.LastIndex(logs, "_")+1:]
 		for _, root := range append([]string{files.KubeletDirectory()}, otherKubeletDirectories...) {
-			directory := files.ResolvedPath(path.Join(root, "pods", uid))
-			if pod, err := Connect(path.Join(directory, socketInPod)); err == nil {
+			// Only the directory is resolved: the pod controls the links below it.
+			socket := path.Join(files.ResolvedPath(path.Join(root, "pods", uid)), socketInPod)
+			if _, err := nodefiles.UseLocal(files, socket, os.Lstat); err != nil {
+				continue
+			}
+			if pod, err := Connect(socket); err == nil {
 				return pod
 			}
 		}

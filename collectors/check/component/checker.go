@@ -39,7 +39,8 @@ type checker struct {
 // endpoints are configured.
 func (s *settings) Start(env *check.Env) (check.Run, error) {
 	_, err := env.Files.StaticPod(s.component.Program)
-	if errors.Is(err, check.ErrAbsent) && len(s.Endpoints) == 0 {
+	mayBeAbsent := errors.Is(err, check.ErrAbsent) || nodefiles.IsHang(err)
+	if mayBeAbsent && len(s.Endpoints) == 0 {
 		return nil, err
 	}
 	// Most instances sign their certificate themselves, and the requests contain no secret.
@@ -89,7 +90,9 @@ func (c *checker) readFlags() (map[string]string, error) {
 	if errors.Is(err, check.ErrAbsent) && !c.hasKubeconfig {
 		return c.instance.Flags, nil // only its process told that it is here, and that has crashed
 	}
-	c.instance = instance
+	if !nodefiles.IsHang(err) {
+		c.instance = instance
+	}
 	return instance.Flags, err
 }
 

@@ -59,12 +59,12 @@ func (s runtimeState) hasOvertaken(p *waitingPod) bool {
 
 // readLogDirectory looks at what the kubelet creates after the volumes and before the sandbox.
 func (t *Tracker) readLogDirectory(p *waitingPod) {
-	path := t.Files.ResolvedPath(filepath.Join("/var/log/pods", p.Namespace+"_"+p.Name+"_"+LocalUID(p.Pod)))
-	directory, err := os.Stat(path)
+	path := filepath.Join("/var/log/pods", p.Namespace+"_"+p.Name+"_"+LocalUID(p.Pod))
+	directory, err := t.Files.Stat(path)
 	if err != nil {
 		return
 	}
-	if logs, _ := os.ReadDir(path); len(logs) > 0 {
+	if logs, _ := t.Files.ReadDir(path); len(logs) > 0 {
 		// A pending pod has run since its last status. The logs of another one may be from before a reboot.
 		p.hasSandbox = p.hasSandbox || p.Status.Phase == corev1.PodPending
 		return
@@ -112,7 +112,7 @@ func (t *Tracker) describeFullRange() string {
 			continue
 		}
 		usable := 1<<(32-prefix.Bits()) - unusable
-		networks, _ := os.ReadDir(t.Files.ResolvedPath(reservations)) // other plugins have no such directory
+		networks, _ := t.Files.ReadDir(reservations) // other plugins have no such directory
 		for _, network := range networks {
 			directory := filepath.Join(reservations, network.Name())
 			if t.countReserved(directory, prefix) == usable {
@@ -124,7 +124,7 @@ func (t *Tracker) describeFullRange() string {
 }
 
 func (t *Tracker) countReserved(directory string, prefix netip.Prefix) (count int) {
-	files, _ := os.ReadDir(t.Files.ResolvedPath(directory))
+	files, _ := t.Files.ReadDir(directory)
 	for _, file := range files {
 		if address, err := netip.ParseAddr(file.Name()); err == nil && prefix.Contains(address) {
 			count++
