@@ -59,7 +59,8 @@ func Read(ctx context.Context, path string, q Query) (json.RawMessage, error) {
 	return encodeEvents(events)
 }
 
-// Read reads from the file of h, like the function Read. It also says if events wait for the disk.
+// Read reads from the file of h, like the function Read. It also says if events wait for the disk, and
+// which changes the nodes cannot see.
 func (h *History) Read(ctx context.Context, q Query) (json.RawMessage, error) {
 	if h.cfg.File == "" {
 		return nil, errors.New("this agent stores no history")
@@ -76,6 +77,10 @@ func (h *History) Read(ctx context.Context, q Query) (json.RawMessage, error) {
 	}
 	if isStalled && cmp.Or(q.To, time.Now()).After(*writingSince) {
 		events = append(events, missingEvent(*writingSince, time.Now(), notStored))
+	}
+	hasChanges := (q.Changes || q.Summary) && q.Check == ""
+	if hasChanges && h.cfg.View != nil {
+		events = append(events, changeGaps(h.cfg.View(), &q)...)
 	}
 	return encodeEvents(events)
 }

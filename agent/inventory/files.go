@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
@@ -57,33 +58,36 @@ func filePatterns(files nodefiles.Files) map[change.Kind][]string {
 
 // addFiles adds the files that can be read. It opens only those that were written since they became known.
 // It returns the first skipped file of each kind that has too many.
-func (found items) addFiles(files nodefiles.Files, known items) (skipped []string) {
+func (found items) addFiles(files nodefiles.Files, known items, skipped skips) (firstSkipped []string) {
 	for kind, patterns := range filePatterns(files) {
 		names := files.Glob(sortedSet(patterns)...)
 		if len(names) > maxFiles {
-			skipped = append(skipped, names[maxFiles])
+			firstSkipped = append(firstSkipped, names[maxFiles])
+			skipped[path.Dir(names[maxFiles])] = tooMany
 			names = names[:maxFiles]
 		}
 		for _, name := range names {
 			subject := change.Subject(kind, name)
-			if file, err := readFile(files, change.Key{Kind: kind, Name: name}, known[subject]); err == nil {
+			file, err := readFile(files, change.Key{Kind: kind, Name: name}, known[subject])
+			if err == nil {
 				found[subject] = file
+			} else if errors.Is(err, nodefiles.ErrTooLarge) {
+				skipped[name] = tooLarge
 			}
 		}
 	}
-	return skipped
+	return firstSkipped
 }
 
 func sortedSet(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
 
 func readFile(files nodefiles.Files, key change.Key, known item) (item, error) {
-	resolved := files.ResolvedPath(key.Name)
-	info, err := os.Stat(resolved)
+	info, err := files.Stat(key.Name)
 	switch {
 	case err != nil:
 		return item{}, err
 	case info.IsDir() && key.Kind == change.NetworkFile:
-		return readPrograms(resolved, changeTime(info))
+		return nodefiles.Use(files, key.Name, func(local string) (item, error) { return readPrograms(local, changeTime(info)) })
 	case key.Kind == change.Credential: // never opened
 		return item{Digest: stamp(info), Summary: "replaced", Changed: changeTime(info)}, nil
 	case changeTime(info).Equal(known.Changed):
@@ -94,8 +98,10 @@ func readFile(files nodefiles.Files, key change.Key, known item) (item, error) {
 		return item{}, err
 	}
 	content := string(raw)
-	settings, isValid := parseSettings(key, content)
-	file := item{Digest: digest(content), Summary: "edited", Settings: settings, Invalid: !isValid, Changed: changeTime(info)}
+	settings, err := parseSettings(key, content)
+	file := item{Digest: digest(content), Summary: "edited", Settings: settings, Changed: changeTime(info)}
+	file.Large = errors.Is(err, limited.ErrTooComplex)
+	file.Invalid = err != nil && !file.Large
 	if key.Kind == change.KubeletFile || key.Kind == change.RuntimeFile {
 		file.Checksum = checksum(content)
 	}
@@ -131,7 +137,7 @@ func changeTime(info fs.FileInfo) time.Time {
 // removalTime reports whether a file is gone, rather than unreadable. The time is zero if it is not known.
 func removalTime(files nodefiles.Files, name string) (at time.Time, isRemoved bool) {
 	_, err := files.Follow(name)
-	if directory, err := os.Stat(files.ResolvedPath(path.Dir(name))); err == nil {
+	if directory, err := files.Stat(path.Dir(name)); err == nil {
 		at = changeTime(directory)
 	}
 	return at, errors.Is(err, fs.ErrNotExist)

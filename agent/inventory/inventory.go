@@ -3,6 +3,7 @@
 package inventory
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,15 +49,18 @@ type Tracker struct {
 	awaited chan chan struct{}
 
 	// These are used by one scan at a time.
-	state      *state // nil before the first
-	saveFailed bool
-	skipped    []string // files that the log has named
+	state        *state // nil before the first
+	saveFailed   bool
+	skipped      skips    // by the last scan
+	firstSkipped []string // files that the log has named as beyond the limit
 
 	mu         sync.Mutex   // guards what follows
 	reported   health.Facts // what checks know of the setup
 	problems   []problem
 	facts      health.Facts
-	lastChange time.Time // zero: none is shared
+	lastChange time.Time              // zero: none is shared
+	missed     []*nodefiles.HangError // by the last scan
+	unfinished health.Facts           // while a scan takes too long
 }
 
 type problem struct {
@@ -115,7 +119,7 @@ func (t *Tracker) LastChange() time.Time {
 }
 
 // Complete adds setup and changes to a snapshot. It asks for a scan if the snapshot has other problems than the
-// last one, or if checks report another setup.
+// last one, if checks report another setup, or if a path responds again.
 func (t *Tracker) Complete(s *health.Snapshot) {
 	var reported, others health.Facts
 	for _, f := range s.Facts.Sorted() {
@@ -133,6 +137,7 @@ func (t *Tracker) Complete(s *health.Snapshot) {
 	}
 	t.mu.Lock()
 	needsScan := !slices.Equal(problems, t.problems) || !slices.Equal(reported, t.reported)
+	needsScan = needsScan || slices.ContainsFunc(t.missed, (*nodefiles.HangError).IsOver)
 	t.problems = problems
 	t.reported = reported
 	t.mu.Unlock()
@@ -142,7 +147,7 @@ func (t *Tracker) Complete(s *health.Snapshot) {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.Facts = append(others, t.facts...)
+	s.Facts = slices.Concat(others, t.facts, t.unfinished, otherHangs(t.cfg.Files, t.missed))
 	if !t.lastChange.IsZero() {
 		s.Facts = append(s.Facts, change.ClockReference(s.Results)...)
 	}
@@ -168,6 +173,7 @@ func (t *Tracker) ScanSoon() { wake.Up(t.scanNow) }
 
 // Scan looks at the node once. It must not be called while Run is running.
 func (t *Tracker) Scan() {
+	defer t.watchScan()()
 	if t.state == nil {
 		t.state = t.load()
 	}
@@ -178,19 +184,28 @@ func (t *Tracker) Scan() {
 		found.addValue(f.Subject, f.Value)
 	}
 	t.mu.Unlock()
-	found.addMachine(t.cfg.Files, t.state.Items)
+	files, missed := t.cfg.Files.Track()
+	files.Patience = pathPatience
+	found.addMachine(files, t.state.Items)
 	found.addAddresses()
-	t.logSkipped(found.addFiles(t.cfg.Files, t.state.Items))
-	isModified := t.state.update(found, t.cfg.Files, now)
-	t.share(t.state.setup(found))
+	skipped := skips{}
+	t.logTooMany(found.addFiles(files, t.state.Items, skipped))
+	scanned := cmp.Or(t.state.Scanned, now)
+	isModified := t.state.update(found, files, now)
+	for _, hang := range missed.All() {
+		skipped[hang.Path] = noResponse
+	}
+	isModified = t.state.noteSkipped(skipped, scanned) || isModified
+	t.share(append(t.state.setup(found), t.shareGaps(skipped)...), missed.All())
 	if isModified || t.saveFailed {
 		t.save()
 	}
 }
 
-func (t *Tracker) share(facts health.Facts) {
+func (t *Tracker) share(facts health.Facts, missed []*nodefiles.HangError) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.missed = missed
 	t.lastChange = time.Time{}
 	for _, c := range t.state.Changes {
 		facts = append(facts, c.Fact())
@@ -204,7 +219,9 @@ func (t *Tracker) share(facts health.Facts) {
 
 func (t *Tracker) load() *state {
 	var saved state
-	content, err := nodefiles.Default().ReadUnchanged(t.cfg.File)
+	storage := nodefiles.Default()
+	storage.Patience = nodefiles.Forever // a new state would replace the saved one
+	content, err := storage.ReadUnchanged(t.cfg.File)
 	if err == nil {
 		err = json.Unmarshal(content, &saved)
 	}
@@ -227,14 +244,4 @@ func (t *Tracker) save() {
 		level.Warn(t.cfg.Logger).Log("msg", "the next run may miss or repeat changes of this node", "err", err)
 	}
 	t.saveFailed = err != nil
-}
-
-func (t *Tracker) logSkipped(files []string) {
-	for _, file := range files {
-		if !slices.Contains(t.skipped, file) {
-			level.Warn(t.cfg.Logger).Log("msg", "too many files of one kind: changes to the further ones are not noticed; remove unused files",
-				"limit", maxFiles, "first_skipped", file)
-		}
-	}
-	t.skipped = files
 }

@@ -81,6 +81,8 @@ func TestChangesAcrossRestart(t *testing.T) {
 		{"file of an editor", "touch etc/kubernetes/manifests/.swp", ""},
 		{"unreadable", "rm $M; mkfifo $M", ""},
 		{"huge", "truncate -s 1G $M", ""},
+		{"many values", "seq -f '   - --v=%g' 9000 >>$M", manifest + " (edited)"},
+		{"many settings", "seq -f '   - --f%g' 400 >>$M", manifest + " (edited)"},
 		{"damaged state", "echo '{' >inventory.json", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -20,6 +20,7 @@ type item struct {
 	Summary  string             `json:"summary,omitempty"`  // describes a change of which no more is known
 	Settings map[string]setting `json:"settings,omitempty"` // by name
 	Invalid  bool               `json:"invalid,omitempty"`  // the file cannot be parsed
+	Large    bool               `json:"large,omitempty"`    // the file has too many settings to tell them apart
 	Changed  time.Time          `json:"changed,omitzero"`   // zero: not known
 }
 
@@ -52,6 +53,8 @@ func describe(before, after item) string {
 		return before.Value + " to " + after.Value
 	case after.Invalid:
 		return "edited, cannot be parsed"
+	case before.Large || after.Large:
+		return after.Summary
 	case before.Invalid:
 		return "edited, can be parsed again"
 	}

@@ -10,12 +10,16 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/mask"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // maxSettings is how many settings of a file are told apart. Of a larger file, only a change as such is known.
 const maxSettings = 300
+
+// maxText is the same limit in bytes, for files that are neither YAML nor JSON.
+const maxText = 128 << 10
 
 // harmless are the flags and settings whose values are shown and compared between nodes.
 var harmless = []string{
@@ -38,21 +42,25 @@ var (
 type parsed map[string][]string
 
 // parseSettings returns the flags and settings of a file. Names that are not plain words are left out.
-func parseSettings(key change.Key, content string) (settings map[string]setting, isValid bool) {
+// The error wraps limited.ErrTooComplex if there are too many.
+func parseSettings(key change.Key, content string) (settings map[string]setting, _ error) {
 	values := parsed{}
 	isDropIn := key.Kind == change.KubeletFile && strings.Contains(content, "KubeletConfiguration")
 	hasExtension := slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(key.Name))
 	if isDropIn || hasExtension || key.Kind == change.Manifest || key.Kind == change.NetworkFile {
 		var document yaml.Node
-		if yaml.Unmarshal([]byte(strings.ReplaceAll(content, "\t", " ")), &document) != nil { // JSON may have tabs
-			return nil, false
+		withoutTabs := []byte(strings.ReplaceAll(content, "\t", " ")) // JSON may have tabs
+		if _, err := limited.SettingsValues.Decode(withoutTabs, &document); err != nil {
+			return nil, err
 		}
 		values.addTree("", &document)
+	} else if len(content) > maxText {
+		return nil, limited.ErrTooComplex
 	} else {
 		values.addText(content)
 	}
 	if len(values) > maxSettings {
-		return nil, true
+		return nil, limited.ErrTooComplex
 	}
 	settings = map[string]setting{}
 	for name, all := range values {
@@ -60,7 +68,7 @@ func parseSettings(key change.Key, content string) (settings map[string]setting,
 			settings[name] = newSetting(name, strings.Join(all, ","))
 		}
 	}
-	return settings, true
+	return settings, nil
 }
 
 func newSetting(name, value string) setting {

@@ -36,6 +36,8 @@ type state struct {
 	Items   items             `json:"items"`   // the last known state of each
 	Changes []change.Change   `json:"changes"` // the oldest first
 	Repeats map[string]repeat `json:"repeats"` // by the digest of a change
+	// Skipped has the paths that the last scan has left out, and when each was last scanned.
+	Skipped map[string]time.Time `json:"skipped,omitempty"`
 }
 
 type repeat struct {
@@ -60,7 +62,7 @@ func (s *state) update(found items, files nodefiles.Files, now time.Time) (isMod
 			continue
 		case isKnown:
 			s.add(change.Change{Key: key, Time: after.Changed, What: describe(before, after), Before: before.Value}, now)
-		case path.IsAbs(key.Name) && s.isSinceScan(after.Changed): // an older file has only become readable
+		case path.IsAbs(key.Name) && s.isSinceScan(key.Name, after.Changed): // an older file has only become readable
 			s.add(change.Change{Key: key, Time: after.Changed, What: "new file"}, now)
 		}
 		isModified = true
@@ -91,8 +93,9 @@ func (s *state) update(found items, files nodefiles.Files, now time.Time) (isMod
 	return isModified
 }
 
-func (s *state) isSinceScan(t time.Time) bool {
-	return !s.Scanned.IsZero() && t.After(s.Scanned.Add(-timeResolution))
+func (s *state) isSinceScan(name string, t time.Time) bool {
+	scanned := s.lastScanOf(name)
+	return !scanned.IsZero() && t.After(scanned.Add(-timeResolution))
 }
 
 func (s *state) add(c change.Change, now time.Time) {
@@ -101,7 +104,7 @@ func (s *state) add(c change.Change, now time.Time) {
 	if s.Repeats[id].Count > maxRepeats && c.Kind != change.Boot {
 		return
 	}
-	if !s.isSinceScan(c.Time) || c.Time.After(now.Add(timeResolution)) {
+	if !s.isSinceScan(c.Name, c.Time) || c.Time.After(now.Add(timeResolution)) {
 		c.Time = now
 		c.Noticed = true
 	}

@@ -23,6 +23,8 @@ type historyPage struct {
 	Gaps      []timeRange       // when nothing was recorded, because the agent did not run
 	Omissions []string          // which events are missing for other reasons
 
+	UnknownChanges []string // which changes the nodes cannot see
+
 	now       time.Time
 	month     pastEvents  // the last 30 days of the same node and check
 	monthGaps []timeRange // when nothing was recorded in these days
@@ -45,7 +47,7 @@ func newHistoryPage(r timeRange, node, check string, events pastEvents, now time
 // show sets the rows of the page.
 func (h *historyPage) show(events pastEvents) {
 	h.Causes, h.Others = events.rows()
-	h.Omissions = history.Omissions(events)
+	h.UnknownChanges, h.Omissions = events.omissions()
 	h.Changes = history.Changes(events)
 }
 

@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -21,7 +22,7 @@ func (h *historyPage) text(recordedBy string) string {
 	for _, gap := range h.Gaps {
 		fmt.Fprintf(b, "Nothing is recorded from %s UTC, when its agent did not run\n", gap.Describe())
 	}
-	for _, omission := range h.Omissions {
+	for _, omission := range slices.Concat(h.Omissions, h.UnknownChanges) {
 		fmt.Fprintln(b, omission)
 	}
 	if len(h.Changes) > 0 {
