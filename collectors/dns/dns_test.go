@@ -326,7 +326,7 @@ func TestFindServers(t *testing.T) {
 		dropIns + "50-ours.conf":         "clusterDNS: [127.0.0.1]\n",
 	})
 	c := &checker{settings: Check.Settings().(*settings), env: env}
-	all, _ := c.findServers()
+	all, _ := c.findServers(c.env.Files.Kubelet())
 	var found []string
 	for _, s := range all {
 		found = append(found, s.String()+" "+s.role+" "+s.queryName)
