@@ -120,3 +120,22 @@ func TestIncompleteHistory(t *testing.T) {
 	expectText(t, request(h, "GET", "/history?since=30d").Body.String(), notice, "Nothing was wrong")
 	expectText(t, request(h, "GET", "/history?since=30d&node=cp-1").Body.String(), []string{"cp-1 is unreachable"}, "Incomplete")
 }
+
+// unscannedHistory has a node that cannot scan a directory.
+type unscannedHistory struct{ crowdedHistory }
+
+func (unscannedHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
+	return json.RawMessage(`[{"kind": "missing", "subject": "changes", "nodes": ["cp-1"], "status": "unknown",
+		"from": "2026-12-01T00:00:00Z", "to": "2026-12-20T00:00:00Z", "text": "changes in /opt are not known"}]`), nil
+}
+
+func TestUnknownChangesLeaveProblemsCertain(t *testing.T) {
+	cfg, _ := testConfig()
+	cfg.Diagnosis = loadStatus(t, "recorded")
+	cfg.History = unscannedHistory{}
+	h := newHandler(cfg)
+	notice := []string{"Nothing was wrong", "Incomplete from 2026-12-01 00:00 to 2026-12-20 00:00 UTC: changes in /opt are not known."}
+	expectText(t, readPage(t, request(h, "GET", "/history?since=30d", "Accept", "text/html")), notice, "The history is incomplete")
+	expectText(t, request(h, "GET", "/history?since=30d").Body.String(), notice, "The history is incomplete")
+	expectText(t, request(h, "GET", "/history?since=30d&node=cp-2").Body.String(), nil, "Incomplete")
+}
