@@ -38,10 +38,15 @@ func keygenKeyCommand() *cobra.Command {
 }
 
 func printKey(_ context.Context, stdout, _ io.Writer) (int, error) {
+	_, err := stdout.Write(newKeyFile())
+	return 0, err
+}
+
+// newKeyFile returns the content of a key file with one random key.
+func newKeyFile() []byte {
 	var secret [32]byte
 	_, _ = rand.Read(secret[:]) // never fails
-	_, err := fmt.Fprintln(stdout, base64.StdEncoding.EncodeToString(secret[:]))
-	return 0, err
+	return fmt.Appendln(nil, base64.StdEncoding.EncodeToString(secret[:]))
 }
 
 func keygenCACommand() *cobra.Command {

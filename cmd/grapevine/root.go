@@ -53,6 +53,7 @@ the whole cluster on any of them.
 		smokeCommand(),
 		smokePodCommand(),
 		probePodCommand(),
+		keygenPodCommand(),
 		imageCommand(),
 		canaryCommand(),
 		versionCommand(),
