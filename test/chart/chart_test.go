@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -43,6 +44,7 @@ type rendering struct {
 	agents  appsv1.DaemonSet
 	probes  appsv1.DaemonSet
 	testPod corev1.Pod
+	keygen  batchv1.Job
 	config  struct {
 		Checks struct {
 			Smoke struct {
@@ -55,7 +57,7 @@ type rendering struct {
 
 func render(t *testing.T, chart string, args ...string) (r rendering) {
 	t.Helper()
-	out, err := helm(t, append([]string{"template", "grapevine", chart, "--set=keySecret=key"}, args...)...)
+	out, err := helm(t, append([]string{"template", "grapevine", chart}, args...)...)
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -79,6 +81,8 @@ func render(t *testing.T, chart string, args ...string) (r rendering) {
 			}
 		case "Pod":
 			must(t, yaml.UnmarshalStrict(object.Raw, &r.testPod))
+		case "Job":
+			must(t, yaml.UnmarshalStrict(object.Raw, &r.keygen))
 		case "ConfigMap":
 			var files corev1.ConfigMap
 			must(t, yaml.Unmarshal(object.Raw, &files))
@@ -121,7 +125,6 @@ func TestRefusals(t *testing.T) {
 	withoutFiles := copyChart(t)
 	must(t, os.RemoveAll(filepath.Join(withoutFiles, "files")))
 	for value, want := range map[string]string{
-		"keySecret=":                     "keySecret is not set",
 		"checks.smoke.enabled=true":      "files/smoke.yaml is missing",
 		"monitoring.rules=true":          "files/prometheusrule.yaml is missing",
 		"monitoring.dashboards=true":     "files/dashboards is missing",
@@ -130,7 +133,7 @@ func TestRefusals(t *testing.T) {
 		"mountPropagation=Bidirectional": "/mountPropagation",
 		"dataPath=relative":              "/dataPath",
 	} {
-		out, err := helm(t, "template", withoutFiles, "--set=keySecret=key,probe.enabled=false", "--set="+value)
+		out, err := helm(t, "template", withoutFiles, "--set=probe.enabled=false", "--set="+value)
 		if err == nil || !strings.Contains(out, want) {
 			t.Errorf("%s: want a refusal with %q, got %v: %.300s", value, want, err, out)
 		}

@@ -38,21 +38,20 @@ func TestUpgradeWithDeadNodes(t *testing.T) {
 		status := c.agents().Status
 		return status.DesiredNumberScheduled == 3 && status.NumberAvailable == 3
 	})
-	readKey := func() string { return c.kubectl("", "get", "secret", "grapevine", "--output=jsonpath={.data}") }
-	key := readKey()
+	key := c.key("grapevine")
 
 	must(t, c.nodes[0].Kill())
 	c.await("Kubernetes notices the dead node", func() bool { return c.agents().Status.NumberReady == 2 })
 	c.helm("upgrade", "grapevine", chart, "--reuse-values", "--set=image.tag=second")
 	c.awaitUpgrade("second")
-	if readKey() != key {
-		t.Error("the upgrade has changed the key")
-	}
 
 	// As Argo CD does it. The pod of the dead node is still terminating.
-	manifests := c.helm("template", "grapevine", chart, pretendedPull, "--skip-tests", "--set=keySecret=grapevine,image.tag=third")
+	manifests := c.helm("template", "grapevine", chart, pretendedPull, "--skip-tests", "--set=image.tag=third")
 	c.kubectl(manifests, "apply", "--filename=-")
 	c.awaitUpgrade("third")
+	if c.key("grapevine") != key {
+		t.Error("the upgrades have changed the key")
+	}
 }
 
 func startCluster(t *testing.T) *cluster {

@@ -66,7 +66,7 @@ func parseResults(output string) (map[string]string, error) {
 	return statuses, nil
 }
 
-// TestHelm installs the chart, adds a node, upgrades, and uninstalls.
+// TestHelm installs the chart, adds a node, upgrades, and uninstalls. Then it installs the rendered manifests.
 func TestHelm(t *testing.T) {
 	t.Parallel()
 	program := need.Cluster(t, "helm")
@@ -95,14 +95,6 @@ func TestHelm(t *testing.T) {
 		return string(out)
 	}
 	helm("lint", "--strict", chart, allOptions, "--set=monitoring.podMonitor=true,monitoring.rules=true")
-	manifests, err := exec.CommandContext(t.Context(), program, "template", "grapevine", chart,
-		"--namespace=kube-system", "--skip-tests", "--set=keySecret=grapevine").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := cluster.Kubectl(t.Context(), string(manifests), "apply", "--dry-run=server", "-f", "-"); err != nil {
-		t.Error(err)
-	}
 
 	var agents []*real.Agent
 	for _, n := range cluster.Nodes {
@@ -211,4 +203,34 @@ func TestHelm(t *testing.T) {
 		}
 		return nil
 	})
+
+	// No node is without a taint, and only the Job can create the key.
+	kubectl("taint", "nodes", "--all", "dedicated=test:NoSchedule")
+	applyManifests(t, cluster)
+	awaitMesh(t, agents...)
+	createdKey := readKey()
+	applyManifests(t, cluster, "--set=podLabels.changed=job")
+	if readKey() != createdKey {
+		t.Error("the second Job has changed the key")
+	}
+	helm("install", "grapevine", chart, "--take-ownership", "--server-side=false")
+	if readKey() != createdKey {
+		t.Error("Helm has changed the key of the Job")
+	}
+}
+
+// applyManifests installs the output of helm template, and returns when all its Jobs have succeeded.
+func applyManifests(t *testing.T, cluster *real.Cluster, values ...string) {
+	t.Helper()
+	args := append([]string{"template", "grapevine", chart, "--namespace=kube-system", "--skip-tests"}, values...)
+	manifests, err := exec.CommandContext(t.Context(), need.Program(t, "helm"), args...).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := cluster.Kubectl(t.Context(), string(manifests), "apply", "-f", "-"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := cluster.Kubectl(t.Context(), "", "-n", "kube-system", "wait", "jobs", "--all", "--for=condition=Complete", "--timeout=10m"); err != nil {
+		t.Fatal(err)
+	}
 }

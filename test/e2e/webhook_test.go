@@ -89,7 +89,7 @@ checks:
 func TestChartHidesWebhooks(t *testing.T) {
 	program := need.Cluster(t, "helm")
 	const token = "hooks/token-1234"
-	manifests, err := exec.CommandContext(t.Context(), program, "template", "grapevine", chart, "--set=keySecret=key",
+	manifests, err := exec.CommandContext(t.Context(), program, "template", "grapevine", chart,
 		"--set=webhooks={http://a/"+token+",http://b}").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ image:
 imagePullSecrets: [] # [{name: registry}]
 
 # The Secret with the key of the mesh, as mesh.key. Without a name, the first installation creates
-# one, and upgrades keep it. helm template and Argo CD cannot see that Secret, so they need a name.
+# one, and upgrades keep it. With helm template and Argo CD, a Job creates it if it is missing.
 keySecret: ""
 
 # Further flags of the agents, such as --alertmanager.url=http://10.0.0.5:9093. Files of the node are

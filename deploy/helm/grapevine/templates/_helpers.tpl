@@ -8,20 +8,6 @@ also have a default for each value that version 0.1.0 does not have.
 {{- /* Empty if Helm renders the chart without access to the cluster, as for helm template and Argo CD. */}}
 {{- define "grapevine.seesCluster" }}{{ if lookup "v1" "Namespace" "" "kube-system" }}true{{ end }}{{ end }}
 
-{{- /* The key of the mesh, in base64: that of the installation, or a new one. */}}
-{{- define "grapevine.key" }}
-  {{- $kept := dig "data" "mesh.key" "" (lookup "v1" "Secret" .Release.Namespace .Release.Name) }}
-  {{- if $kept }}
-    {{- $kept }}
-  {{- else if include "grapevine.seesCluster" . }}
-    {{- randBytes 32 | printf "%s\n" | b64enc }}
-  {{- else }}
-    {{- $reason := "without access to the cluster (helm template, Argo CD), each rendering would have another key for the mesh" }}
-    {{- $command := printf "kubectl -n %s create secret generic grapevine-key --from-file=mesh.key=<(openssl rand -base64 32)" .Release.Namespace }}
-    {{- fail (printf "keySecret is not set: %s. Set keySecret=grapevine-key, and create it once: %s" $reason $command) }}
-  {{- end }}
-{{- end }}
-
 {{- /* The configuration file of the agents. Tests run the image of the agents, because it is on every node. */}}
 {{- define "grapevine.config" }}
   {{- $image := include "grapevine.image" . }}

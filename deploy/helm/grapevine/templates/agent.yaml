@@ -132,17 +132,6 @@ data:
   urls: {{ join "\n" .Values.webhooks | b64enc }}
 ---
 {{- end }}
-{{- if not .Values.keySecret }}
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $key }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{ include "grapevine.labels" . }}
-data:
-  mesh.key: {{ include "grapevine.key" . | quote }}
----
-{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
