@@ -209,18 +209,21 @@ func TestHelm(t *testing.T) {
 	applyManifests(t, cluster)
 	awaitMesh(t, agents...)
 	createdKey := readKey()
-	applyManifests(t, cluster, "--set=podLabels.changed=job")
+	manifests := applyManifests(t, cluster, "--set=podLabels.changed=job")
 	if readKey() != createdKey {
 		t.Error("the second Job has changed the key")
 	}
-	helm("install", "grapevine", chart, "--take-ownership", "--server-side=false")
+	if _, err := cluster.Kubectl(t.Context(), manifests, "delete", "-f", "-"); err != nil {
+		t.Fatal(err)
+	}
+	helm("install", "grapevine", chart)
 	if readKey() != createdKey {
 		t.Error("Helm has changed the key of the Job")
 	}
 }
 
-// applyManifests installs the output of helm template, and returns when all its Jobs have succeeded.
-func applyManifests(t *testing.T, cluster *real.Cluster, values ...string) {
+// applyManifests installs the output of helm template, and returns it when all its Jobs have succeeded.
+func applyManifests(t *testing.T, cluster *real.Cluster, values ...string) string {
 	t.Helper()
 	args := append([]string{"template", "grapevine", chart, "--namespace=kube-system", "--skip-tests"}, values...)
 	manifests, err := exec.CommandContext(t.Context(), need.Program(t, "helm"), args...).Output()
@@ -233,4 +236,5 @@ func applyManifests(t *testing.T, cluster *real.Cluster, values ...string) {
 	if _, err := cluster.Kubectl(t.Context(), "", "-n", "kube-system", "wait", "jobs", "--all", "--for=condition=Complete", "--timeout=10m"); err != nil {
 		t.Fatal(err)
 	}
+	return string(manifests)
 }
