@@ -62,7 +62,8 @@ func (l *loop) run(ctx context.Context) {
 			return
 		}
 		l.began = time.Now()
-		if l.runCheck == nil || (l.missed != nil && l.missed.IsOver()) {
+		respondsAgain := l.missed != nil && l.missed.IsOver()
+		if l.runCheck == nil || respondsAgain {
 			if err := l.startCheck(ctx); err != nil {
 				due = l.began.Add(l.handleStartError(ctx, err))
 				continue

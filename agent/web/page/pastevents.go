@@ -17,7 +17,8 @@ func (events pastEvents) selectAbout(node, check string) (selected pastEvents) {
 		hasNode := node == "" || slices.Contains(e.Nodes, node)
 		hasCheck := check == "" || e.Check == check
 		matches := hasNode && hasCheck
-		if matches || (e.Kind == history.Missing && !e.LacksChanges()) {
+		lacksProblems := e.Kind == history.Missing && !e.LacksChanges()
+		if matches || lacksProblems {
 			selected = append(selected, e)
 		}
 	}
@@ -38,7 +39,8 @@ func (events pastEvents) selectDuring(r timeRange) (selected pastEvents) {
 // omissions returns the sentences about missing changes apart from the others: they do not put the problems in doubt.
 func (events pastEvents) omissions() (ofChanges, others []string) {
 	for i := range events {
-		if sentence := history.Omissions(events[i : i+1]); events[i].LacksChanges() {
+		sentence := history.Omissions(events[i : i+1])
+		if events[i].LacksChanges() {
 			ofChanges = append(ofChanges, sentence...)
 		} else {
 			others = append(others, sentence...)
