@@ -5,18 +5,22 @@ import (
 	"strings"
 )
 
+// usualPort leaves out most short numbers, with which a password may begin.
+const usualPort = `22|53|80|443|[1-9]\d{3,4}`
+
 var (
 	// addressEnd matches what ends an address: a space, a quote, the digest of an image, or the next URL of a list.
 	addressEnd = regexp.MustCompile(`[\s"]|@sha\d{3}:|[,;]\w+://`)
 
-	port       = regexp.MustCompile(`^\d{1,5}[/?,):]`)
-	restOfIPv6 = regexp.MustCompile(`^[[:xdigit:]:]*\](?:[:/]|$)`)
+	port         = regexp.MustCompile(`^(?:` + usualPort + `)(?:[/?,):]|\\/)`)
+	pathOrScheme = regexp.MustCompile(`^\\*/(?:[a-z.]*\\*/)`)
+	restOfIPv6   = regexp.MustCompile(`^[[:xdigit:]:]*\](?:[:/]|$)`)
 	// server matches a host with a port or a path, which an email address does not have.
 	server = regexp.MustCompile(`^[\w.-]+(?::\d|/|\()`)
 	// notHost matches what follows the @ in the name of a systemd unit or of a Go module.
 	notHost = regexp.MustCompile(`^(?:v\d+\.|[\w.-]*\.(?:service|socket|timer|slice)\b)`)
 	// beforeAccount matches what precedes a colon in the name of an account, such as User "oidc:ana@example.org".
-	beforeAccount = regexp.MustCompile(`(?i)(?:\b(?:user(?:name)?|group)[ =:]\\*"[\w:-]*|\b(?:user(?:name)?|e?mail(?:to)?|oidc|system|context)(?::[\w-]+)*)$`)
+	beforeAccount = regexp.MustCompile(`\b(?:(?i:user|username|group)[ =:]\\*"[\w:-]*|User|Username|Email|mailto|oidc|context)$`)
 )
 
 // findLogins finds the password of user:password@host, with or without a scheme: in URLs, addresses of proxies and
@@ -49,16 +53,16 @@ func findPassword(s string, address span) (span, bool) {
 // isLogin judges the three parts of before:password@host.
 func isLogin(before, password, host string) bool {
 	user := lastName(before)
-	isAfterHost := strings.Contains(user, ".") || strings.HasSuffix(before, "]") || user == "localhost" || !strings.ContainsAny(host, ".:")
-	isPort := isAfterHost && port.MatchString(password)
-	if isPort || strings.HasPrefix(password, "//") || restOfIPv6.MatchString(password) {
+	isAfterHost := strings.Contains(user, ".") || strings.HasSuffix(before, "]") || user == "localhost"
+	lacksOtherHost := !strings.ContainsAny(host, ".:(")
+	isPort := port.MatchString(password) && (isAfterHost || lacksOtherHost)
+	if isPort || pathOrScheme.MatchString(password) || restOfIPv6.MatchString(password) {
 		return false
 	}
 	if hasScheme := strings.HasSuffix(before[:strings.LastIndex(before, "/")+1], "://"); hasScheme {
 		return true
 	}
-	isPath := strings.HasPrefix(password, "/") || strings.HasPrefix(password, `\/`)
-	if user == "" || host == "" || isPath || notHost.MatchString(host) {
+	if user == "" || host == "" || notHost.MatchString(host) {
 		return false
 	}
 	return server.MatchString(host) || !beforeAccount.MatchString(before)

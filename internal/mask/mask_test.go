@@ -33,6 +33,9 @@ var harmless = []string{
 	`User "system:serviceaccount:kube-system:kube-proxy" cannot list resource`,
 	`User "system:serviceaccount:vault-auth:default" and User "corp:ana.b2@example.org" cannot get it`,
 	`MountVolume.SetUp failed for volume "token" : failed to fetch it from ["token","file"] secret="kube-system/regcred"`,
+	`failed to retrieve credentials: NoSuchEntity`,
+	`--use-service-account-credentials=ture AutomountServiceAccountToken:*true --tls-private-key=server.key`,
+	`Toleration{Key:node.k8s.io/not-ready,Value:} key="/registry/pods/web-7db6d8ff4d" key=kubernetes`,
 	`open /etc/passwd: permission denied`,
 	`open /etc/rancher/node/password: read-only file system`,
 	`unable to verify node password: hash does not match`,
@@ -119,6 +122,10 @@ var kinds = []kind{
 	{"admin:%s@tcp(db:3306)/k3s", password, 12},
 	{`proxy "svc:%s@proxy.example:3128"`, password, 12},
 	{"svc:%s@proxy.example", letters, 12},
+	{"user:%s@proxy.example", letters, 12},
+	{"&KeyValue{Key:DB_PASSWORD,Value:%s,}", password, 12},
+	{`{"value":"%s","name":"DB_PASSWORD"}`, password, 12},
+	{"{Name:a Key:a1%s}", lower, 12},
 	{"image docker.io/ci:%s@registry/name:v1", password, 12},
 	{"https://gateway.example:8443/?via=svc:%s@proxy.example", lower, 12},
 	{"https://%s@git.example/a", hex, 40},
@@ -174,7 +181,6 @@ func (k kind) plant(random *rand.Rand) (text, secret string) {
 	for i := range characters {
 		characters[i] = k.alphabet[random.IntN(len(k.alphabet))]
 	}
-	characters[0] = k.alphabet[10+random.IntN(6)] // "/" or "12/" would begin a path
 	return fmt.Sprintf(k.format, characters), string(characters)
 }
 

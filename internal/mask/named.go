@@ -15,15 +15,6 @@ const (
 // secretWords are in each of these names.
 var secretWords = []string{"pass", "pw", "psk", "sig", "auth", "secret", "token", "credential", "key"}
 
-// value is what follows the name of a secret.
-type value struct {
-	before    string // the text before the name
-	name      string // the whole word, such as --db-password
-	separator string
-	text      string // with its quotes
-	after     string
-}
-
 // notation is one way to give a name a value.
 type notation struct {
 	pattern  *regexp.Regexp // matches up to the value; its first group is the end of the name
@@ -45,20 +36,23 @@ var notations = []notation{
 	newNotation(`(`+secretName+`):[ \t]+`, isSecretAfterColon),
 	// A command line, a directive such as auth_pass of keepalived, or a sentence about a flag.
 	newNotation(`(--[\w-]*`+secretName+`|_pass|requirepass) +`, func(v value) bool { return !v.beginsError() && isAssignedSecret(v) }),
+	// Most keys are those of labels and maps.
+	newNotation(`\b(key)"?[:=] ?`, value.looksGenerated),
 	newNotation(`(token|password|passphrase|identified by) (?:is )?`, isSecretInSentence),
 }
 
 var (
 	// neverSecret matches switches, empty values, variables that were not expanded, and paths.
-	neverSecret = regexp.MustCompile(`^(?:(?i:true|false|yes|no|on|off|nil|<nil>|null|none|\*\*\*|\$\(\w+\)|\$\{\w+\}|\[\]|\{\})?` +
-		`(?:[.,;:)\]}]*$|[,;&\]}]+[\w-]+[=:].)|/(?:etc|var|run|opt|usr|home|root|tmp|mnt|srv)/|&\w+\{)`)
+	neverSecret = regexp.MustCompile(`^(?:(?i:\*?true|\*?false|yes|no|on|off|nil|<nil>|null|none|\*\*\*|\$\(\w+\)|\$\{\w+\}|\[\]|\{\}|[\w-]+\.(?:key|pem|crt))` +
+		`(?:[.,;:)\]}]*$|[,;&\]}]+[\w-]+[=:].)|[.,;:)\]}]*$|,(?:[A-Z][a-z]{2,})+:|/(?:etc|var|run|opt|usr|home|root|tmp|mnt|srv)/|&\w+\{)`)
 	// looseName matches names that mostly are switches or modes, such as --client-cert-auth.
-	looseName    = regexp.MustCompile(`(?i)-auth$|^--(?:en|dis)able-`)
+	looseName    = regexp.MustCompile(`(?i)-auth$|^--(?:enable|disable|use)-|^automount`)
 	objectName   = regexp.MustCompile(`^[a-z][a-z-]*/[a-z][a-z\d.-]*$`) // with its namespace
 	passwordOnly = regexp.MustCompile(`(?i)(?:` + passwordName + `|pass|pwd)$`)
 	fieldStart   = regexp.MustCompile(`(?:^|[\s{\[(,])$`)
 	phraseEnd    = regexp.MustCompile(`(?:^|\s)[A-Za-z][a-z]* $`)
-	generated    = regexp.MustCompile(`^[^\s/:-]*(?:[A-Za-z]\d|\d[A-Za-z])[^\s/:-]*$`)
+	errorCode    = regexp.MustCompile(`^(?:(?:[A-Z][a-z]+){2,8}|[A-Z]{3,5})[.,:;]?$`)
+	generated    = regexp.MustCompile(`^[^\s/:._-]*(?:[A-Za-z]\d|\d[A-Za-z])[^\s/:._-]*$`)
 )
 
 // findNamed finds the values of options, fields and headers whose names say that they are secret. Names are found apart
@@ -83,57 +77,11 @@ func findNamed(s string) (found []span) {
 	return found
 }
 
-func readValue(s string, nameEnd, from int) value {
-	v := value{name: lastName(s[:nameEnd]), separator: s[nameEnd:from], text: firstValue(s[from:])}
-	v.before = nearEnd(s[:nameEnd-len(v.name)])
-	v.after = nearStart(s[from+len(v.text):])
-	return v
-}
-
-// firstValue returns the quoted text at the beginning of s, or the text up to a space or a closing quote.
-func firstValue(s string) string {
-	if strings.HasPrefix(s, `"`) || strings.HasPrefix(s, "'") {
-		return firstQuoted(s)
-	}
-	for i := range len(s) {
-		isQuote := s[i] == '"' || s[i] == '\''
-		if s[i] <= ' ' || isQuote && !isInsideWord(s, i) {
-			return strings.TrimRight(s[:i], `\`)
-		}
-	}
-	return s
-}
-
-func firstQuoted(s string) string {
-	for i := 1; i < len(s); i++ {
-		isEscaped := s[i] == '\\' && s[0] == '"' || strings.HasPrefix(s[i:], "''")
-		if isEscaped {
-			i++
-		} else if s[i] == s[0] {
-			return s[:i+1]
-		}
-	}
-	return s
-}
-
-// isInsideWord reports whether the quote at i neither opens nor closes anything, as in ab'cd.
-func isInsideWord(s string, i int) bool {
-	return i+1 < len(s) && !strings.ContainsAny(s[i-1:i], `\,:=({[`) && !strings.ContainsAny(s[i+1:i+2], " \t\n\"',:;)]}\\")
-}
-
-func (v value) isQuoted() bool { return v.text[0] == '"' || v.text[0] == '\'' }
-
-// beginsError reports whether the value is rather the first word of an error, as in "--token is required".
-func (v value) beginsError() bool {
-	return isCommonWord(v.text) || strings.HasPrefix(v.text, "--") || v.isFollowedByWords() && hasEnglishEnding(v.text)
-}
-
-func (v value) isFollowedByWords() bool { return len(v.after) > 1 && v.after[0] == ' ' }
-
 func isAssignedSecret(v value) bool {
 	const maxSwitch = len("false")
 	bare := strings.Trim(nearStart(v.text), `"'`)
-	isMistypedSwitch := looseName.MatchString(v.name) && (len(strings.TrimRight(bare, ".,:;)]")) <= maxSwitch || isCommonWord(bare))
+	isShortOrCommon := len(strings.TrimRight(bare, ".,:;)]")) <= maxSwitch || isCommonWord(bare)
+	isMistypedSwitch := looseName.MatchString(v.name) && isShortOrCommon
 	isObject := v.name == "secret" && objectName.MatchString(bare)
 	return !neverSecret.MatchString(bare) && !isMistypedSwitch && !isObject
 }
@@ -150,7 +98,8 @@ func isSecretField(v value) bool {
 		return false
 	}
 	isField := fieldStart.MatchString(v.before) || passwordOnly.MatchString(v.name)
-	return isAssignedSecret(v) && (isField || !isWord(v.text))
+	isPartOfName := !isField && isWord(v.text)
+	return !isPartOfName && isAssignedSecret(v)
 }
 
 func isSecretAfterColon(v value) bool {
@@ -160,14 +109,28 @@ func isSecretAfterColon(v value) bool {
 	isFile := strings.HasSuffix(v.before, "/")
 	endsPhrase := phraseEnd.MatchString(v.before) && !passwordOnly.MatchString(v.name)
 	namesObject := strings.EqualFold(v.name, "secret") || strings.ContainsAny(v.text, "-/")
-	isProse := isFile || endsPhrase && (namesObject || v.isFollowedByWords())
-	return isAssignedSecret(v) && !(isProse && isWord(v.text))
+	if endsPhrase && errorCode.MatchString(v.text) {
+		return false
+	}
+	goesOn := namesObject || v.isFollowedByWords()
+	isInSentence := endsPhrase && goesOn
+	if isFile || isInSentence {
+		return !isWord(v.text) && isAssignedSecret(v)
+	}
+	return isAssignedSecret(v)
+}
+
+// looksGenerated reports whether the value mixes letters and digits, and has none of the delimiters of a name.
+func (v value) looksGenerated() bool {
+	const minLength = 8
+	bare := strings.Trim(beforeAny(nearStart(v.text), ",}"), `"'.`)
+	return len(bare) >= minLength && generated.MatchString(bare) && !namesError(bare)
 }
 
 // isSecretInSentence judges what follows a name and a space, which mostly is the next word.
 func isSecretInSentence(v value) bool {
-	const minLength, longerThanWords = 8, 16
-	isGenerated := len(v.text) >= minLength && generated.MatchString(nearStart(v.text)) && !namesError(v.text)
+	const longerThanWords = 16
 	isLong := len(beforeAny(v.text, "/:-.=")) >= longerThanWords && !isWord(v.text)
-	return isAssignedSecret(v) && (v.isQuoted() || isGenerated || isLong)
+	standsOut := v.isQuoted() || v.looksGenerated() || isLong
+	return standsOut && isAssignedSecret(v)
 }

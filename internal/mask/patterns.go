@@ -43,8 +43,9 @@ var patterns = []pattern{
 	newPattern(`(?i)invalid (?:value|argument) ("(?:\\.|[^"])*") for (?:flag )?"?(?:-\w, )?-[\w-]*(?:`+passwordName+`|token|secret)\b[^\w-]`, mayBeSecret, "invalid "),
 	newPattern(`[{ ]Password:([^\s"{}:][^"{}:]*?)(?: [A-Z]\w*:|\})`, mayBeSecret, "password:"),
 	// The environment of a container, as Go, JSON and YAML write it.
-	newPattern(`(?i)name:`+secretVariable+`[, ]value:(.+?)(?:[, ]valuefrom:|\}(?:[\s,\]}]|$)|$)`, mayBeSecret, "value:"),
-	newPattern(`(?i)name["']?: ?["']?`+secretVariable+`["']?,?\s*["']?value["']?: ?("(?:\\.|[^"])*"?|'[^']*'?)`, mayBeSecret, "value"),
+	newPattern(`(?i)(?:name|key):`+secretVariable+`[, ]value:(.+?)(?:[, ]valuefrom:|,?[}\]](?:[\s,\]}]|$)|$)`, mayBeSecret, "value:"),
+	newPattern(`(?i)(?:name|key)["']?: ?["']?`+secretVariable+`["']?,?\s*["']?value["']?: ?("(?:\\.|[^"])*"?|'[^']*'?)`, mayBeSecret, "value"),
+	newPattern(`(?i)"value": ?("(?:\\.|[^"])*"), ?"name": ?"`+secretVariable, mayBeSecret, `"value"`),
 	newPattern(`(?i)name: `+secretVariable+`,?\s+value: ([^\s"'\\]\S*)`, mayBeSecret, "value: "),
 	newPattern(`\{[A-Z_]*(?:PASS|SECRET|TOKEN|KEY)[A-Z_]* (\S.*?) <?nil>?\}`, mayBeSecret, "nil"),
 	// JSON web tokens, bootstrap tokens, join tokens of k3s, and keys with a well-known prefix.
@@ -78,7 +79,7 @@ func findByPattern(s string) (found []span) {
 }
 
 var (
-	portAndPath = regexp.MustCompile(`^\d{1,5}(?:[/?,]|:?$)`)
+	portAndPath = regexp.MustCompile(`^(?:(?:` + usualPort + `)(?:[/?,]|\\/)|\d+:?$)`)
 	syllables   = regexp.MustCompile(`[a-z]{3,}`)
 )
 

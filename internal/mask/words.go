@@ -7,31 +7,34 @@ import (
 
 // commonWords are those with which errors begin, and those that follow a flag in a sentence. Each has a space on both
 // sides. Words that people choose as passwords, such as "admin" and "secret", do not belong here.
-const commonWords = " a access account already an and are argument as at attempt auth authentication authorization bad basic " +
-	"be been before both broken but by call can can't cannot certificate changed client config connect connection context corrupt " +
-	"could couldn't create deadline decode denied dial did disabled do does doesn't either empty enabled eof error errors " +
-	"etcdserver exec exit expected expired failed failure fetch field file flag for forbidden format found from get given " +
-	"got has hash have http i/o if illegal in inappropriate incorrect input instead internal into invalid is isn't issuer it its length " +
-	"login lookup lstat malformed may mismatch missing mkdir must needs network never no node not of only open operation " +
-	"option or out parameter parse patch permission please post provided put read read-only refused rejected remote " +
-	"remove removed rename request required requires resource response revoked rpc secrets server service serviceaccounts set should " +
-	"signature specified stat status such that the this timed timeout to token too unable unauthenticated unauthorized " +
-	"unavailable unexpected unknown unset unsupported use used user value was webhook were when which while will with " +
-	"without write wrong "
+const commonWords = " a aborted accepts access account already an and appears are argument as at attempt auth authentication authorization bad " +
+	"basic bcrypt be because been before both broken but by bytes call can can't canceled cannot certificate changed checking " +
+	"cipher client closed config conflicts connect connecting connection contains context corrupt could couldn't create " +
+	"creating database deadline decode decoding decrypting decryption denied deprecated dial dialing did directory disabled " +
+	"disk do does doesn't either empty enabled encoding ends entry eof error errors etcdserver exceeded exceeds exec exit " +
+	"expected expects expired failed fails failure fetch fetching field file flag for forbidden forbids format found from " +
+	"generated get getting given got has hash hashing have here http i/o if ignored illegal implies in inappropriate " +
+	"incorrect input instead internal into invalid is isn't issuer it its lacks length loading locked login looks lookup " +
+	"lstat malformed matches may might mismatch missing mkdir must needs neither network never no node nor not nothing of on " +
+	"only open opening operation option or out overrides parameter parse parsing patch path permission please post provided " +
+	"provider put query read read-only reading refused rejected remote remove removed rename request requests required " +
+	"requires resource response returned returns revoked rpc secrets seems server service serviceaccounts set short should " +
+	"signature specified stat status stdin such syntax takes than that the then there this timed timeout to token too trying " +
+	"unable unauthenticated unauthorized unavailable unexpected unknown unreadable unset unsupported until use used user " +
+	"using validating validation value verification verifying via was webhook were when which while will with without would " +
+	"write writing wrong "
 
 var (
 	// word matches a word, a name such as kube-system/registry, a status code, a path, or a package such as "x509:".
 	word = regexp.MustCompile(`^(?:\[?[A-Za-z][a-z/-]*[.,;\]]?|(?:[A-Z][a-z]{2,})+|[A-Z]{3,4}|\d{3}|/[a-z]+/\S*|\S+:)$`)
 	// errorName matches a status code, a package or a constant before its message, the next field of a struct, or
 	// the code of an error such as EC2RoleRequestError.
-	errorName = regexp.MustCompile(`^(?:[1-5]\d\d[.,:]?|\[?(?:[a-z][a-z/._-]*\d{0,3}|[A-Z][A-Za-z_]+):|\[?[a-z]+/[a-z/-]+|` +
-		`(?:[A-Z][A-Za-z\d]*)(?:Error|Exception|Denied|Failure|Failed|Expired|Found|Token|Providers|Invalid)[.,:]?|[a-z]+(?:_[a-z]+)*_(?:grant|client|request|token)[.,:]?)$`)
-	englishEnding = regexp.MustCompile(`^[A-Za-z][a-z]{2,9}(?:ed|ing|tion|able)$`)
+	errorName = regexp.MustCompile(`^(?:[1-5]\d\d[.,:;]?|\[?(?:[a-z][a-z/._-]*\d{0,3}|[A-Z][A-Za-z_]+):|\[?[a-z]+/[a-z/-]+|` +
+		`(?:[A-Z][A-Za-z\d]*)(?:Error|Exception|Denied|Failure|Failed|Expired|Found|Token|Providers|Invalid)[.,:;]?|[a-z]+(?:_[a-z]+)*_(?:grant|client|request|token)[.,:;]?)$`)
 )
 
-func isWord(s string) bool           { return len(s) == len(nearStart(s)) && word.MatchString(s) }
-func namesError(s string) bool       { return errorName.MatchString(nearStart(s)) }
-func hasEnglishEnding(s string) bool { return englishEnding.MatchString(s) }
+func isWord(s string) bool     { return len(s) == len(nearStart(s)) && word.MatchString(s) }
+func namesError(s string) bool { return errorName.MatchString(nearStart(s)) }
 
 func isCommonWord(s string) bool {
 	s = strings.Trim(nearStart(s), ".,:;()[]")
