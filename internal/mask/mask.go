@@ -16,7 +16,7 @@ import (
 // Hidden replaces a secret.
 const Hidden = "***"
 
-// maxText bounds the work, in bytes. Nobody is shown that much of one text.
+// maxText bounds the work, in bytes. Texts for people are much shorter.
 const maxText = 16 << 10
 
 // span is a part of a text, in bytes.
@@ -40,7 +40,8 @@ func Secrets(s string) string {
 
 // find returns the secrets in one form of a text. They may overlap.
 func find(s string) []span {
-	secrets := slices.Concat(findLogins(s), findNamed(s), findByPattern(s))
+	lower := lowerCase(strings.ToLower(s))
+	secrets := slices.Concat(findLogins(s), findNamed(s, lower), findByPattern(s, lower))
 	return append(secrets, findRepetitions(s, secrets)...)
 }
 
@@ -105,8 +106,9 @@ func nearEnd(s string) string { return s[max(0, len(s)-100):] }
 // nearStart returns as much of the beginning of a text as it takes to judge what precedes it.
 func nearStart(s string) string { return s[:min(len(s), 100)] }
 
-// mentions reports whether a text has one of the words, which are in lower case. It spares most texts a slow pattern.
-func mentions(s string, words ...string) bool {
-	lower := strings.ToLower(s)
-	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(lower, word) })
+// lowerCase is a text in lower case. A search for keywords in it spares most texts the slow patterns.
+type lowerCase string
+
+func (l lowerCase) hasAny(keywords ...string) bool {
+	return slices.ContainsFunc(keywords, func(keyword string) bool { return strings.Contains(string(l), keyword) })
 }

@@ -57,8 +57,8 @@ var (
 
 // findNamed finds the values of options, fields and headers whose names say that they are secret. Names are found apart
 // from their values, so that a name is not missed because it looks like the value of the one before.
-func findNamed(s string) (found []span) {
-	if !mentions(s, secretWords...) && !mentions(s, "identified by") {
+func findNamed(s string, lower lowerCase) (found []span) {
+	if !lower.hasAny(secretWords...) && !lower.hasAny("identified by") {
 		return nil
 	}
 	const maxNames = 100

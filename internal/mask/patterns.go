@@ -2,7 +2,6 @@ package mask
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
 )
@@ -62,11 +61,9 @@ var patterns = []pattern{
 }
 
 // findByPattern finds the secrets that their form, or that of the text around them, gives away.
-func findByPattern(s string) (found []span) {
-	lower := strings.ToLower(s)
-	isInText := func(keyword string) bool { return strings.Contains(lower, keyword) }
+func findByPattern(s string, lower lowerCase) (found []span) {
 	for _, p := range patterns {
-		if len(p.keywords) > 0 && !slices.ContainsFunc(p.keywords, isInText) {
+		if len(p.keywords) > 0 && !lower.hasAny(p.keywords...) {
 			continue
 		}
 		for _, match := range p.expression.FindAllStringSubmatchIndex(s, -1) {
