@@ -100,7 +100,7 @@ func (s *server) historyPage(w http.ResponseWriter, r *http.Request) {
 	query := history.Query{From: asked.From, To: asked.To, Node: nameParameter(r, "node"), Check: nameParameter(r, "check")}
 	var in page.Input
 	in.Past, err = s.past.read(ctx, newestPastAge)
-	isCut := func(e history.Event) bool { return e.Kind == history.Missing && !e.LacksChanges() }
+	isCut := func(e history.Event) bool { return e.LacksEvents() }
 	if slices.ContainsFunc(in.Past, isCut) { // a shorter time may fit into one answer
 		in.Selected, err = s.past.query(ctx, query)
 	}

@@ -17,8 +17,7 @@ func (events pastEvents) selectAbout(node, check string) (selected pastEvents) {
 		hasNode := node == "" || slices.Contains(e.Nodes, node)
 		hasCheck := check == "" || e.Check == check
 		matches := hasNode && hasCheck
-		lacksProblems := e.Kind == history.Missing && !e.LacksChanges()
-		if matches || lacksProblems {
+		if matches || e.LacksEvents() {
 			selected = append(selected, e)
 		}
 	}
