@@ -147,7 +147,8 @@ func (r *receiver) selectNews(alerts []*alert.Episode, now time.Time) (news []al
 			isOver = isOver && isAbsent
 		}
 		isOpen = isOpen || told.isOpen()
-		goesOn = goesOn || told.isOpen() && a.IsPresent
+		isOpenAndPresent := told.isOpen() && a.IsPresent
+		goesOn = goesOn || isOpenAndPresent
 		needsRepeat = needsRepeat || told.needsRepeat()
 		isNew := !told.isOpen() && a.IsDue(now) && len(r.told) < maxTold
 		hasBegun = hasBegun || isNew

@@ -50,6 +50,8 @@ func (c *yamlCounter) readToken() {
 	char := c.text[c.at]
 	column := c.at - c.lineStart
 	standsAlone := c.isBlank(c.at + 1)
+	marksPair := char == '?' || char == ':'
+	needsNoSpace := c.depth > 0 // as in {"a":1}
 	switch {
 	case c.isBlank(c.at):
 		c.advance()
@@ -66,7 +68,7 @@ func (c *yamlCounter) readToken() {
 		if c.values > 0 {
 			c.at = len(c.text)
 		}
-	case char == '-' && standsAlone, (char == '?' || char == ':') && (standsAlone || c.depth > 0), char == ',':
+	case char == '-' && standsAlone, marksPair && standsAlone, marksPair && needsNoSpace, char == ',':
 		c.beginEntry(char, column)
 	default:
 		if c.key < 0 {
