@@ -1,4 +1,4 @@
-// Package limits compares the table of limits in docs/security.md with the code.
+// Package limits compares the table of limits in docs/limits.md with the code.
 package limits
 
 import (
@@ -65,13 +65,11 @@ var constants = map[string][]string{
 }
 
 func TestTableHasTheLimitsOfTheCode(t *testing.T) {
-	page, err := os.ReadFile("../../docs/security.md")
+	page, err := os.ReadFile("../../docs/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "\n## Limits\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	for _, row := range regexp.MustCompile(`(?m)^\| (.+) \| (.+) \|$`).FindAllStringSubmatch(section, -1) {
+	for _, row := range regexp.MustCompile(`(?m)^\| (.+) \| (.+) \|$`).FindAllStringSubmatch(string(page), -1) {
 		var inCode []float64
 		for _, name := range constants[row[1]] {
 			directory, identifier, _ := strings.Cut(name, ".")
@@ -82,7 +80,7 @@ func TestTableHasTheLimitsOfTheCode(t *testing.T) {
 		}
 	}
 	for what := range constants {
-		if !strings.Contains(section, "| "+what+" |") {
+		if !strings.Contains(string(page), "| "+what+" |") {
 			t.Errorf("the table has no row for %q", what)
 		}
 	}
