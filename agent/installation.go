@@ -8,9 +8,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // installationInterval is how often the agent looks whether Kubernetes was installed or removed.
@@ -19,8 +19,8 @@ const installationInterval = time.Minute
 // shareInstallation tells the other agents how Kubernetes was installed on this node, until ctx ends.
 func (a *Agent) shareInstallation(ctx context.Context) {
 	options := prometheus.GaugeOpts{Name: health.InstallationGauge, Help: "How Kubernetes was installed on the node; always 1."}
-	gauge := promauto.With(a.forAgents).NewGaugeVec(options, nodefiles.InstallationLabels)
-	var known nodefiles.Installation
+	gauge := promauto.With(a.forAgents).NewGaugeVec(options, distro.InstallationLabels)
+	var known distro.Installation
 	var caller blocking.Caller[installationReport]
 	for {
 		found, err := caller.Do(ctx, a.readInstallation) // without a timeout: on a busy node, a late result is still right
@@ -42,7 +42,7 @@ func (a *Agent) shareInstallation(ctx context.Context) {
 
 // installationReport is an installation, and what other agents learn about it.
 type installationReport struct {
-	nodefiles.Installation
+	distro.Installation
 	facts health.Facts
 }
 
@@ -62,7 +62,7 @@ func (a *Agent) readInstallation(step func(string)) (installationReport, error) 
 }
 
 func installationFacts(values []string) (facts health.Facts) {
-	for i, property := range nodefiles.InstallationLabels {
+	for i, property := range distro.InstallationLabels {
 		if values[i] != "" {
 			facts = append(facts, health.Fact{Name: health.Installation, Subject: property, Value: values[i]})
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // Step is one thing to do.
@@ -25,7 +24,7 @@ type Node struct {
 	Name           string
 	Address        string // empty: not known
 	KubernetesName string // of its Node object; empty: the same as Name
-	nodefiles.Installation
+	distro.Installation
 }
 
 // Cause is what the advice is about.
@@ -113,7 +112,7 @@ func (c *Cause) isIn(situation fault.Situation) bool {
 	case fault.OnServer:
 		return c.Node.Server
 	case fault.NoEtcd:
-		isKnown := c.Node.Installation != nodefiles.Installation{}
+		isKnown := c.Node.Installation != distro.Installation{}
 		return isKnown && c.Node.Etcdctl == "" && c.Form != fault.EtcdData
 	}
 	return false

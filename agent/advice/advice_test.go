@@ -9,7 +9,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // allSteps returns the steps of a fault in each form.
@@ -48,7 +47,7 @@ func TestRemedies(t *testing.T) {
 
 func TestStepsFitTheNode(t *testing.T) {
 	node := func(installer string, server bool) Node {
-		return Node{Name: "n1", Address: "10.0.0.1", Installation: nodefiles.Installation{Installer: installer, Server: server}}
+		return Node{Name: "n1", Address: "10.0.0.1", Installation: distro.Installation{Installer: installer, Server: server}}
 	}
 	kubespray := node("kubeadm", true)
 	kubespray.EtcdService = true
@@ -123,7 +122,7 @@ func TestStepsForTheWholeClusterAreDoneOnce(t *testing.T) {
 }
 
 func TestSentenceAboutPodsFitsTheCommand(t *testing.T) {
-	talos := Node{Name: "n1", Address: "10.0.0.1", Installation: nodefiles.Installation{Installer: "talos", Server: true}}
+	talos := Node{Name: "n1", Address: "10.0.0.1", Installation: distro.Installation{Installer: "talos", Server: true}}
 	reboots := 0
 	for _, kind := range append(fault.Inferred(), collectors.Faults()...) {
 		for form := range allSteps(kind) {
@@ -143,7 +142,7 @@ func TestSentenceAboutPodsFitsTheCommand(t *testing.T) {
 		t.Errorf("%d reboots; for the runtime: %q", reboots, steps)
 	}
 
-	steps, _ = For(&Cause{Fault: fault.CRIKind, Node: Node{Name: "n1", Installation: nodefiles.Installation{Runtime: "docker"}}})
+	steps, _ = For(&Cause{Fault: fault.CRIKind, Node: Node{Name: "n1", Installation: distro.Installation{Runtime: "docker"}}})
 	if want := (Step{"On n1: Restart it. The pods of the node may end.", "systemctl restart docker"}); steps[0] != want {
 		t.Errorf("with Docker: %q", steps[0])
 	}
@@ -151,15 +150,15 @@ func TestSentenceAboutPodsFitsTheCommand(t *testing.T) {
 
 func TestEtcdctlOfTheNodeIsKept(t *testing.T) {
 	const etcdctl = `etcdctl --cacert='/it'\''s here/ca.crt' --endpoints=https://[::1]:2379`
-	steps, _ := For(&Cause{Fault: fault.EtcdQuorumKind, Node: Node{Installation: nodefiles.Installation{Etcdctl: etcdctl}}})
+	steps, _ := For(&Cause{Fault: fault.EtcdQuorumKind, Node: Node{Installation: distro.Installation{Etcdctl: etcdctl}}})
 	if !strings.Contains(steps[0].Command, etcdctl) {
 		t.Errorf("the flags of the node are lost: %s", steps[0].Command)
 	}
 }
 
 func TestRemedy(t *testing.T) {
-	worker := Node{Name: "n1", Installation: nodefiles.Installation{Installer: "k3s"}}
-	member := Node{Name: "n1", Installation: nodefiles.Installation{Installer: "k3s", Server: true, Etcdctl: "etcdctl"}}
+	worker := Node{Name: "n1", Installation: distro.Installation{Installer: "k3s"}}
+	member := Node{Name: "n1", Installation: distro.Installation{Installer: "k3s", Server: true, Etcdctl: "etcdctl"}}
 	runtime := *fault.CRIKind
 	runtime.Check = "cri"
 	for _, tc := range []struct {
@@ -182,7 +181,7 @@ func TestRemedy(t *testing.T) {
 
 func TestCommandsFitTheInstallation(t *testing.T) {
 	node := func(installer string, server bool) Node {
-		return Node{Name: "n1", KubernetesName: "n1.example", Address: "10.0.0.1", Installation: nodefiles.Installation{Installer: installer, Server: server}}
+		return Node{Name: "n1", KubernetesName: "n1.example", Address: "10.0.0.1", Installation: distro.Installation{Installer: installer, Server: server}}
 	}
 	member := func(blank fault.Blank, value string) fault.Names {
 		return fault.Names{fault.EtcdctlBlank: "etcdctl --endpoints=https://127.0.0.1:2383", blank: value}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"net"
 
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -22,7 +22,7 @@ func (c *Cause) nodeFor(place fault.Place) *Node {
 		return &c.Node
 	}
 	if c.Server.Name == "" {
-		return &Node{Installation: nodefiles.Installation{Installer: c.Node.Installer, Runtime: c.Node.Runtime, Server: true}}
+		return &Node{Installation: distro.Installation{Installer: c.Node.Installer, Runtime: c.Node.Runtime, Server: true}}
 	}
 	// A worker may have noticed first that another server does not answer.
 	address, _, _ := net.SplitHostPort(c.Subject)

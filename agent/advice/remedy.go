@@ -7,7 +7,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // Remedy returns the first step for a problem without a known cause, and what to avoid, as one paragraph.
@@ -51,7 +50,7 @@ func Example(kind *fault.Kind, form fault.Form) *Cause { return ExampleOn(distro
 
 // ExampleOn does the same for any installation. Where a provider runs the control plane, the node is a worker.
 func ExampleOn(d *distro.Distro, kind *fault.Kind, form fault.Form) *Cause {
-	installation := nodefiles.Installation{Installer: d.Name, Server: !d.MayBeHosted, Pod: d.Access.HasOnlyPods(), Etcdctl: d.Etcdctl}
+	installation := distro.Installation{Installer: d.Name, Server: !d.MayBeHosted, Pod: d.Access.HasOnlyPods(), Etcdctl: d.Etcdctl}
 	node := Node{Name: "NODE", Installation: installation}
 	return &Cause{Fault: kind, Form: form, Subject: cmp.Or(kind.Placeholder, "SUBJECT"), Node: node}
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // clusterState is a Status, prepared for the search for causes.
@@ -28,7 +28,7 @@ type clusterState struct {
 
 	server string // a node of the control plane that reports; empty if none is known
 	// usualInstallation stands in for that of a node which has been down for minutes.
-	usualInstallation nodefiles.Installation
+	usualInstallation distro.Installation
 
 	etcd           *Etcd // nil: not known
 	otherEtcd      []Etcd
@@ -129,9 +129,9 @@ func (c *clusterState) addNode(n *Node) {
 	if c.server == "" && n.Up && n.Installation.Server {
 		c.server = n.Node
 	}
-	if c.usualInstallation == (nodefiles.Installation{}) {
+	if c.usualInstallation == (distro.Installation{}) {
 		i := n.Installation
-		c.usualInstallation = nodefiles.Installation{Installer: i.Installer, Runtime: i.Runtime, Pod: i.Pod}
+		c.usualInstallation = distro.Installation{Installer: i.Installer, Runtime: i.Runtime, Pod: i.Pod}
 	}
 	for _, address := range n.Addresses {
 		if ip, err := netip.ParseAddr(address); err == nil && ip.IsLoopback() {

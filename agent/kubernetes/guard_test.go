@@ -10,9 +10,9 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/collectors"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // newStatus returns a cluster of six nodes, n1 to n6, as n1 sees it. The container runtime of n1 hangs. n1 to n3 have
@@ -26,7 +26,7 @@ func newStatus() *diagnosis.Status {
 	}
 	for i := range 6 {
 		name := fmt.Sprint("n", i+1)
-		s.Nodes = append(s.Nodes, diagnosis.Node{Node: name, Up: true, AgeSeconds: new(1.0), Installation: nodefiles.Installation{Server: i < 3}})
+		s.Nodes = append(s.Nodes, diagnosis.Node{Node: name, Up: true, AgeSeconds: new(1.0), Installation: distro.Installation{Server: i < 3}})
 		s.Partition.Reached = append(s.Partition.Reached, name)
 	}
 	addProblem(s, "n1", fault.CRI, health.Critical)

@@ -12,9 +12,9 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/collectors"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // readStatus returns a saved status of the tests of the diagnosis, with its causes.
@@ -54,7 +54,7 @@ func withEtcdOn(nodes ...string) func(*diagnosis.Status) {
 		s.Etcd = &diagnosis.Etcd{Members: len(nodes), Reachable: len(nodes), Leader: true, Nodes: nodes}
 		for i := range s.Nodes {
 			if slices.Contains(nodes, s.Nodes[i].Node) {
-				s.Nodes[i].Installation = nodefiles.Installation{Installer: "kubeadm", Server: true}
+				s.Nodes[i].Installation = distro.Installation{Installer: "kubeadm", Server: true}
 			}
 		}
 	}

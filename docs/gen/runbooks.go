@@ -16,7 +16,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // runbook is the generated part of a runbook.
@@ -119,7 +118,7 @@ func commandsOf(d *distro.Distro) string {
 	if d.CrictlSetup != "" {
 		command("For `crictl` and `ctr`, type this first:", d.CrictlSetup)
 	}
-	commands, actions := groupActions(nodefiles.Installation{Installer: d.Name, Server: true}.Distro())
+	commands, actions := groupActions(distro.Installation{Installer: d.Name, Server: true}.Distro())
 	for _, c := range commands {
 		command(describeActions(actions[c])+" "+c.Remarks(), c.Line)
 	}
