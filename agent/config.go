@@ -19,6 +19,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/kubernetes"
 	"github.com/grapevine-mesh/grapevine/agent/remote"
 	"github.com/grapevine-mesh/grapevine/agent/webhook"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/mesh"
 	"github.com/grapevine-mesh/grapevine/mesh/credentials"
@@ -117,17 +118,12 @@ func (c *Config) restrictAddress(address string) (string, error) {
 		return "", fmt.Errorf("%q is not host:port", address)
 	}
 	switch {
-	case c.Mesh.SecretFile != "" || c.MeshInsecure || isLoopback(host):
+	case c.Mesh.SecretFile != "" || c.MeshInsecure || hostaddr.IsLoopback(address):
 		return address, nil
 	case host == "":
 		return net.JoinHostPort("127.0.0.1", port), nil
 	}
 	return "", fmt.Errorf("%s can be reached by others, but the mesh has no key: create one with grapevine keygen and give it to all nodes by --mesh.key-file, or allow this by --mesh.insecure", address)
-}
-
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // logWarnings logs settings that are allowed but may be a mistake.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -26,7 +27,7 @@ func (c *Cause) nodeFor(place fault.Place) *Node {
 	}
 	// A worker may have noticed first that another server does not answer.
 	address, _, _ := net.SplitHostPort(c.Subject)
-	isOwn := net.ParseIP(address).IsLoopback() // of the worker, where a load balancer listens
+	isOwn := hostaddr.IsLoopback(address) // of the worker, where a load balancer listens
 	if address != "" && address != c.Server.Address && !isOwn {
 		return &Node{Name: address, Address: address, Installation: c.Server.Installation}
 	}

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // clusterState is a Status, prepared for the search for causes.
@@ -134,7 +134,7 @@ func (c *clusterState) addNode(n *Node) {
 		c.usualInstallation = distro.Installation{Installer: i.Installer, Runtime: i.Runtime, Pod: i.Pod}
 	}
 	for _, address := range n.Addresses {
-		if ip, err := netip.ParseAddr(address); err == nil && ip.IsLoopback() {
+		if hostaddr.IsLoopback(address) {
 			continue
 		}
 		switch other, taken := c.nodes[address]; {
@@ -157,17 +157,12 @@ func (c *clusterState) nodeAt(address string) string {
 // nodeOfSubject returns the node that p names as its subject; empty if it names none. At a loopback address, a server
 // has its own API server, and a worker a load balancer.
 func (c *clusterState) nodeOfSubject(p *problem) string {
-	if p.fault.Name == fault.APIServer && isLoopback(p.Subject) {
+	if p.fault.Name == fault.APIServer && hostaddr.IsLoopback(p.Subject) {
 		if n := c.listed[p.Node]; n != nil && n.Installation.Server {
 			return p.Node
 		}
 	}
 	return c.nodeAt(p.Subject)
-}
-
-func isLoopback(hostPort string) bool {
-	ip, err := netip.ParseAddr(withoutPort(hostPort))
-	return err == nil && ip.IsLoopback()
 }
 
 // blameWeight is added to the mentions of a node that a check blames, so that it outweighs the node that reports it.

@@ -3,7 +3,9 @@ package schedule
 import (
 	"context"
 	"maps"
+	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/lasterror"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
@@ -84,7 +87,7 @@ func (l *logLines) update(verdicts []check.Verdict, j *Job, node string) (byVerd
 	for i := range verdicts {
 		problem := verdicts[i].Result
 		kind := j.faultWithLog(&verdicts[i])
-		if kind == nil || isOnOtherNode(&problem, node) {
+		if kind == nil || isOnOtherNode(kind, &problem, node) {
 			continue
 		}
 		key := searchKey{problem.Subject, kind, problem.Form}
@@ -123,10 +126,15 @@ func (l *logLines) read(ctx context.Context, files nodefiles.Files, due []*logSe
 	}
 }
 
-// isOnOtherNode reports whether the check has placed a problem elsewhere. The log of the DNS server here does not say
-// why the one there fails.
-func isOnOtherNode(problem *health.Result, node string) bool {
-	return slices.ContainsFunc(problem.Blames, func(s fault.Suspect) bool { return s.Fault == fault.Any && s.Where != node })
+// isOnOtherNode reports whether a problem is elsewhere: the check says so, or the subject is the address of a server on
+// another node. The log of the DNS server here does not say why the one there fails.
+func isOnOtherNode(kind *fault.Kind, problem *health.Result, node string) bool {
+	if slices.ContainsFunc(problem.Blames, func(s fault.Suspect) bool { return s.Fault == fault.Any && s.Where != node }) {
+		return true
+	}
+	host, _, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(problem.Subject, "https://"), "http://"))
+	isAboutServer := kind.RunsOn != fault.AllNodes && err == nil
+	return isAboutServer && !hostaddr.IsOwn(host)
 }
 
 // faultWithLog returns the fault of a result if a log is to be read for it, and otherwise nil.

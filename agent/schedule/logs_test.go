@@ -51,21 +51,33 @@ func TestLogsAreReadOnlyForProblemsAndMayHang(t *testing.T) {
 }
 
 func TestServerOnAnotherNodeGetsNoLineFromHere(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		report := check.NewReport(time.Now)
-		for _, node := range []string{"node-1", "node-2"} {
-			report.About(node, "DNS server").Critical("does not answer").Blames(fault.Any, node)
-		}
-		job := &Job{Check: check.Check{Faults: []*fault.Kind{fault.DNSKind}}}
-		logs := &logLines{find: func(context.Context, nodefiles.Files, *fault.Kind, *health.Result) *health.LogLine {
-			return &health.LogLine{Text: "why"}
-		}}
-		verdicts := report.Close(true).Verdicts
-		logs.addTo(t.Context(), verdicts, job, &check.Env{Node: "node-1"})
-		if verdicts[0].Log == nil || verdicts[1].Log != nil {
-			t.Errorf("the server here has the line %v, the other one %v", verdicts[0].Log, verdicts[1].Log)
-		}
-	})
+	for name, c := range map[string]struct {
+		kind      *fault.Kind
+		subject   string
+		blames    fault.Suspect
+		wantsLine bool
+	}{
+		"placed here":                 {fault.DNSKind, "203.0.113.9:53", fault.Suspect{Fault: fault.Any, Where: "node-1"}, true},
+		"placed elsewhere":            {fault.DNSKind, "203.0.113.9:53", fault.Suspect{Fault: fault.Any, Where: "node-2"}, false},
+		"a fault elsewhere suspected": {fault.DNSKind, "203.0.113.9:53", fault.Suspect{Fault: fault.Overlay, Where: "node-2"}, true},
+		"own address":                 {kind: fault.SchedulerKind, subject: "127.0.0.1:10259", wantsLine: true},
+		"address of another node":     {kind: fault.SchedulerKind, subject: "203.0.113.9:10259"},
+		"URL of another node":         {kind: fault.SchedulerKind, subject: "https://203.0.113.9:10259"},
+		"no address":                  {kind: fault.SchedulerKind, subject: "lease", wantsLine: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				logs := &logLines{find: func(context.Context, nodefiles.Files, *fault.Kind, *health.Result) *health.LogLine {
+					return &health.LogLine{Text: "why"}
+				}}
+				verdicts := []check.Verdict{{Result: health.Result{Status: health.Critical, Subject: c.subject, Blames: []fault.Suspect{c.blames}}}}
+				logs.addTo(t.Context(), verdicts, &Job{Check: check.Check{Faults: []*fault.Kind{c.kind}}}, &check.Env{Node: "node-1"})
+				if (verdicts[0].Log != nil) != c.wantsLine {
+					t.Errorf("the line is %v", verdicts[0].Log)
+				}
+			})
+		})
+	}
 }
 
 // Behind a firewall, a server logs only the effects of it.

@@ -3,13 +3,13 @@ package web
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	_ "net/http/pprof" // registers the profiles of Go's runtime with http.DefaultServeMux
 	"net/netip"
-	"strings"
 
 	"github.com/go-kit/log/level"
+
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // healthy answers 200 as long as this process serves. It does not depend on the state of
@@ -73,17 +73,13 @@ func localOnly(h http.HandlerFunc) http.HandlerFunc {
 
 // checkLocal returns why a request does not count as one from this host, or nil.
 func checkLocal(r *http.Request) error {
-	peer, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || !peer.Addr().Unmap().IsLoopback() {
+	if !hostaddr.IsLoopback(r.RemoteAddr) {
 		return errors.New("only allowed on the node itself: log in there, and use a loopback address")
 	}
 	// A browser on this host must not send requests for the page of another site, even if
 	// the name of that site resolves to this host.
-	host, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		host = r.Host // it has no port
-	}
-	_, err = netip.ParseAddr(strings.Trim(host, "[]"))
+	host := hostaddr.Host(r.Host)
+	_, err := netip.ParseAddr(host)
 	isAddress := err == nil
 	if host != "localhost" && !isAddress {
 		return errors.New("only answered for localhost")

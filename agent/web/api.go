@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/netip"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
@@ -13,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/web/page"
 	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // currentStatus returns the status of the cluster, with its history if there is one.
@@ -84,14 +84,14 @@ func (s *server) discovery(w http.ResponseWriter, _ *http.Request) {
 	groups := []TargetGroup{} // never null: an empty list is an answer
 	view := s.View()
 	self, _ := view.Node(s.Node)
-	isLocalCluster := isLoopback(self.Member.Web)
+	isLocalCluster := hostaddr.IsLoopback(self.Member.Web)
 	for i := range view.Nodes {
 		n := &view.Nodes[i]
 		if n.Member.Web == "" || !mayAnswer(n) {
 			continue
 		}
 		// Prometheus would reach this node instead of the other one, unless all agents are on one host.
-		if isLoopback(n.Member.Web) && !isLocalCluster {
+		if hostaddr.IsLoopback(n.Member.Web) && !isLocalCluster {
 			continue
 		}
 		groups = append(groups, TargetGroup{
@@ -114,10 +114,4 @@ func mayAnswer(n *clusterview.Node) bool {
 		return false
 	}
 	return n.Member.State == clusterview.Alive || n.Up
-}
-
-// isLoopback reports whether host:port can be reached from its own host only.
-func isLoopback(address string) bool {
-	parsed, err := netip.ParseAddrPort(address)
-	return err == nil && parsed.Addr().Unmap().IsLoopback()
 }

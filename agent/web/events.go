@@ -14,6 +14,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/agent/web/page"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 const (
@@ -95,7 +96,7 @@ func (s *server) sendUpdate(w http.ResponseWriter, r *http.Request, asked page.R
 	}
 	client := http.NewResponseController(w)
 	_ = client.SetWriteDeadline(time.Now().Add(writeTimeout))
-	defer s.heldMemory.share(hostOf(r.RemoteAddr), &update.memory, interrupter(w))()
+	defer s.heldMemory.share(hostaddr.Host(r.RemoteAddr), &update.memory, interrupter(w))()
 	for i, message := range update.messages {
 		if hash := maphash.String(messageSeed, message); hash != sent[i] {
 			_, _ = io.WriteString(w, message) // Flush returns the error

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"net"
 	"slices"
 	"sync"
 )
@@ -132,13 +131,4 @@ func (u *use) stop() {
 	if u.interrupt != nil {
 		u.interrupt()
 	}
-}
-
-// hostOf returns the host of host:port.
-func hostOf(address string) string {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return address // tests and Unix sockets have no port
-	}
-	return host
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 const (
@@ -59,7 +60,7 @@ func (s *server) limitRequests(h http.Handler) http.Handler {
 			cancel() // the request may still wait for its turn, also if the client has gone
 			interruptWriting()
 		}
-		defer requests.begin(hostOf(r.RemoteAddr), 1, interrupt)()
+		defer requests.begin(hostaddr.Host(r.RemoteAddr), 1, interrupt)()
 		h.ServeHTTP(w, r.WithContext(ctx))
 		if r.ProtoMajor > 1 {
 			// Otherwise the end of the response is sent when the request does not count any longer.
@@ -71,7 +72,7 @@ func (s *server) limitRequests(h http.Handler) http.Handler {
 // hold notes that a response takes memory until it is sent. If there is too much, the client may be
 // interrupted. The caller calls the returned function at the end.
 func (s *server) hold(w http.ResponseWriter, r *http.Request, size int) (sent func()) {
-	return s.heldMemory.begin(hostOf(r.RemoteAddr), size, interrupter(w))
+	return s.heldMemory.begin(hostaddr.Host(r.RemoteAddr), size, interrupter(w))
 }
 
 // interrupter returns a function that ends a response, also while it is being written.

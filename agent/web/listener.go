@@ -7,6 +7,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 const (
@@ -55,7 +57,7 @@ func (l limitedListener) Accept() (net.Conn, error) {
 	// A listener for Multipath TCP, Go's default, does not pass on all options. An error means that the client
 	// is gone.
 	_ = limitSocketBuffers(c)
-	limited := &limitedConn{Conn: c, host: hostOf(c.RemoteAddr().String()), largeRequests: l.largeRequests}
+	limited := &limitedConn{Conn: c, host: hostaddr.Host(c.RemoteAddr().String()), largeRequests: l.largeRequests}
 	limited.end = l.connections.begin(limited.host, 1, limited.interrupt)
 	return limited, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/grapevine-mesh/grapevine/agent/exposition"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // metrics answers for the whole cluster, or for the part of it that the client selects.
@@ -71,7 +72,7 @@ func (s *server) writeMetrics(w http.ResponseWriter, r *http.Request, f filter) 
 		return
 	}
 	defer responses.release(response)
-	defer memory.share(hostOf(r.RemoteAddr), response.memory, interrupter(w))()
+	defer memory.share(hostaddr.Host(r.RemoteAddr), response.memory, interrupter(w))()
 
 	w.Header().Set("Content-Type", format.ContentType())
 	w.Header().Set("Vary", "Accept, Accept-Encoding")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -92,9 +92,7 @@ func (o *canStopOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 }
 
 func (o *canStopOptions) asksOwnAgent() bool {
-	host := o.urls[0].Hostname()
-	isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
-	return isLoopback && len(o.urls) == 1
+	return len(o.urls) == 1 && hostaddr.IsLoopback(o.urls[0].Host)
 }
 
 // awaitYes asks until the answer is yes or the time is over. stderr gets a line for each new reason to wait.

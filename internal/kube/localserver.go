@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net"
 
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
@@ -19,23 +20,8 @@ func LocalServer(instance nodefiles.Instance) string {
 	switch {
 	case bound != nil && !bound.IsUnspecified():
 		host = bound.String()
-	case advertised != nil && isOwnAddress(advertised):
+	case advertised != nil && hostaddr.IsOwn(advertised.String()):
 		host = advertised.String()
 	}
 	return "https://" + net.JoinHostPort(host, cmp.Or(instance.Flags["secure-port"], "6443"))
-}
-
-// isOwnAddress reports whether the kernel would send to an address from the same one. Nothing is sent. A list of
-// all addresses takes longer: with IPVS, a node has one for each Service.
-func isOwnAddress(ip net.IP) bool {
-	if ip.IsLoopback() {
-		return true
-	}
-	conn, err := net.DialUDP("udp", nil, &net.UDPAddr{IP: ip, Port: 1})
-	if err != nil {
-		return false
-	}
-	defer conn.Close()
-	source, ok := conn.LocalAddr().(*net.UDPAddr)
-	return ok && source.IP.Equal(ip)
 }

@@ -4,7 +4,6 @@ package lasterror
 
 import (
 	"context"
-	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,9 +26,6 @@ const patience = 3 * time.Second
 
 // Find returns the masked line that explains a problem of this node, or nil.
 func Find(ctx context.Context, files nodefiles.Files, kind *fault.Kind, problem *health.Result) *health.LogLine {
-	if kind.RunsOn != fault.AllNodes && isRemote(problem.Subject) {
-		return nil
-	}
 	files.Patience = patience
 	files, missed := files.Track()
 	for _, declared := range kind.LogsFor(problem.Form) {
@@ -83,20 +79,6 @@ func newQuestion(kind *fault.Kind, declared fault.Log, problem *health.Result) q
 		q.state = stalled
 	}
 	return q
-}
-
-// isRemote reports whether a subject is the address of another machine, about which the logs here say nothing.
-func isRemote(subject string) bool {
-	host, _, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(subject, "https://"), "http://"))
-	ip := net.ParseIP(host)
-	if err != nil || host == "localhost" || ip.IsLoopback() {
-		return false
-	}
-	own, _ := net.InterfaceAddrs()
-	return !slices.ContainsFunc(own, func(address net.Addr) bool {
-		network, ok := address.(*net.IPNet)
-		return ok && network.IP.Equal(ip)
-	})
 }
 
 func (n node) read(ctx context.Context, declared fault.Log, problem *health.Result) []excerpt {

@@ -210,10 +210,8 @@ func TestLostConnectionExplainsOnlyAWrongServer(t *testing.T) {
 
 func TestLogsOfOthersExplainNothing(t *testing.T) {
 	log := logged("panic: here", 1)
-	files := newNode(t, map[string]string{schedulerLogs + "0.log": log, podLogs + "/shop_coredns-1_0a/c/0.log": log, podLogs + "/kube-system_cilium-1_0a/c/0.log": log})
+	files := newNode(t, map[string]string{podLogs + "/shop_coredns-1_0a/c/0.log": log, podLogs + "/kube-system_cilium-1_0a/c/0.log": log})
 	p := problem(fault.NotRunning)
-	p.Subject = "203.0.113.9:10259"
-	expect(t, Find(t.Context(), files, fault.SchedulerKind, p), "")
 	expect(t, Find(t.Context(), files, fault.DNSKind, p), "")
 	expect(t, Find(t.Context(), files, fault.OverlayKind, p), "here")
 }

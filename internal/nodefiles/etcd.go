@@ -10,6 +10,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -54,7 +55,7 @@ func (m *EtcdMember) IsSame(other EtcdMember) bool {
 
 // Serves reports whether a client reaches the member at host:port.
 func (m *EtcdMember) Serves(host string) bool {
-	if isLoopbackHost(host) {
+	if hostaddr.IsLoopback(host) {
 		return slices.ContainsFunc(m.listen, func(u string) bool { return areOneSocket(hostOf(u), host) })
 	}
 	return slices.ContainsFunc(slices.Concat(m.listen, m.Advertised), func(u string) bool { return hostOf(u) == host })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // etcdServers returns the purpose of each endpoint that the API server of this node uses, by host:port.
@@ -33,7 +34,7 @@ func (f Files) etcdServers() map[string]health.EtcdPurpose {
 // EtcdServerFacts tell the nodes that run only etcd what the API server of this node uses their members for.
 func (f Files) EtcdServerFacts() (facts health.Facts) {
 	for host, purpose := range f.etcdServers() {
-		if !isLoopbackHost(host) {
+		if !hostaddr.IsLoopback(host) {
 			facts = append(facts, health.Fact{Name: health.EtcdServers, Subject: host, Value: string(purpose)})
 		}
 	}

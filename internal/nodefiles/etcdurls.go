@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // etcdURLs returns where this node reaches a member and its metrics.
@@ -52,11 +54,10 @@ func localURL(list string) string {
 		if err != nil {
 			continue
 		}
-		ip, _ := netip.ParseAddr(u.Hostname())
-		if ip.IsLoopback() || u.Hostname() == "localhost" {
+		if hostaddr.IsLoopback(u.Host) {
 			return candidate
 		}
-		if ip.IsUnspecified() { // also with [::] it listens on 127.0.0.1
+		if net.ParseIP(u.Hostname()).IsUnspecified() { // also with [::] it listens on 127.0.0.1
 			urls[i] = u.Scheme + "://127.0.0.1:" + u.Port()
 		}
 	}
@@ -82,10 +83,6 @@ func addressOf(hostPort string) netip.Addr {
 	return parsed.Addr()
 }
 
-func isLoopbackHost(hostPort string) bool {
-	return addressOf(hostPort).IsLoopback() || strings.HasPrefix(hostPort, "localhost:")
-}
-
 // areOneSocket reports whether two programs cannot listen on these addresses at the same time.
 func areOneSocket(a, b string) bool {
 	a = strings.Replace(a, "localhost:", "127.0.0.1:", 1)
@@ -96,5 +93,5 @@ func areOneSocket(a, b string) bool {
 
 // AreOnLoopback reports whether there are URLs, and no other node can use one of them.
 func AreOnLoopback(urls []string) bool {
-	return len(urls) > 0 && !slices.ContainsFunc(urls, func(u string) bool { return !isLoopbackHost(hostOf(u)) })
+	return len(urls) > 0 && !slices.ContainsFunc(urls, func(u string) bool { return !hostaddr.IsLoopback(hostOf(u)) })
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
@@ -138,7 +139,7 @@ func (c *checker) checkHealth(ctx context.Context, r *check.Report, endpoint str
 		return // it may listen elsewhere, and other checks report a program that does not run
 	}
 	isHealthy := err == nil && len(failed) == 0
-	if len(c.Endpoints) == 0 || serving.IsOnThisHost(host) {
+	if len(c.Endpoints) == 0 || hostaddr.IsOwn(host) {
 		serving.Report(r, c.component.Fault.Name, isHealthy)
 	}
 	c.component.up.Bool(r, isHealthy, host)
