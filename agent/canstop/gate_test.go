@@ -13,7 +13,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/serving"
 )
 
 // gateFor returns a gate whose view has the reports of one cluster, while the nodes answer with the state of another.
@@ -37,7 +36,7 @@ func viewOf(c *Cluster) clusterview.View {
 	for _, n := range c.Nodes {
 		facts := health.Facts{{Name: health.Checks}}
 		for component, isReady := range n.Instances {
-			facts = append(facts, health.Fact{Name: serving.Fact, Subject: string(component), Value: strconv.FormatBool(isReady)})
+			facts = append(facts, health.Fact{Name: health.Serves, Subject: string(component), Value: strconv.FormatBool(isReady)})
 		}
 		for _, m := range n.Etcd {
 			facts = append(facts, health.Fact{Name: health.EtcdStateFact, Subject: m.Address, Value: m.Value()})

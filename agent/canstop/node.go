@@ -9,7 +9,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/serving"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -40,7 +39,7 @@ func stateOf(snapshot *health.Snapshot) (s State) {
 	if snapshot == nil {
 		return s
 	}
-	for _, f := range snapshot.FactsOf(serving.Fact) {
+	for _, f := range snapshot.FactsOf(health.Serves) {
 		s.setInstance(fault.Name(f.Subject), f.Bool())
 	}
 	for _, state := range health.EtcdStates(snapshot.FactsOf(health.EtcdStateFact)) {

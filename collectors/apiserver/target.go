@@ -13,7 +13,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
-	"github.com/grapevine-mesh/grapevine/internal/serving"
 )
 
 // target is one API server.
@@ -44,7 +43,7 @@ func (t *target) check(ctx context.Context, r *check.Report, host string) {
 	subject := r.About(host, name)
 	isReady := t.checkReadiness(ctx, r, subject, host)
 	if t.isLocal {
-		serving.Report(r, fault.APIServer, isReady)
+		r.Serves(fault.APIServer, isReady)
 	}
 	if isReady {
 		t.checkRead(ctx, r, subject, host)

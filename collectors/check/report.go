@@ -2,11 +2,13 @@ package check
 
 import (
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -94,6 +96,12 @@ func (r *Report) State(state State) {
 // change is sent to all nodes, so a value must be neither a measurement nor a secret.
 func (r *Report) Fact(name health.FactName, subject, value string) {
 	r.write(func(c *Content) { c.Facts = append(c.Facts, health.Fact{Name: name, Subject: subject, Value: value}) })
+}
+
+// Serves reports that this node runs an instance of a component that the whole cluster needs. A component has the name
+// of its fault.
+func (r *Report) Serves(component fault.Name, isReady bool) {
+	r.Fact(health.Serves, string(component), strconv.FormatBool(isReady))
 }
 
 // LeavesOut adds to what the status does not cover: there are more things, such as "network devices", than the limit.

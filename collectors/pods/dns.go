@@ -7,7 +7,6 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/serving"
 )
 
 // appLabel is the label by which the Service of cluster DNS selects its pods.
@@ -30,7 +29,7 @@ func (c *checker) reportDNS(r *check.Report, pods []*corev1.Pod) {
 		}
 	}
 	if len(servers) > 0 {
-		serving.Report(r, fault.DNS, slices.ContainsFunc(servers, isServing))
+		r.Serves(fault.DNS, slices.ContainsFunc(servers, isServing))
 	}
 }
 

@@ -15,6 +15,7 @@ const (
 	Installation      FactName = "installation"       // by property, such as "installer": its value
 	Checks            FactName = "checks"             // the checks that have results, separated by spaces
 	CertificateExpiry FactName = "certificate-expiry" // by path: a time
+	Serves            FactName = "serves"             // by component that the whole cluster needs: whether its instance on this node is ready
 	TopUsers          FactName = "top-users"          // by resource that is short: its largest users, for people
 	SmokeRun          FactName = "smoke-run"          // the time at which the last smoke test of this node began
 	SmokeSteps        FactName = "smoke-steps"        // the number of its steps; absent unless all of them have succeeded

@@ -16,7 +16,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
-	"github.com/grapevine-mesh/grapevine/internal/serving"
 )
 
 // checker is the running check of a component.
@@ -140,7 +139,7 @@ func (c *checker) checkHealth(ctx context.Context, r *check.Report, endpoint str
 	}
 	isHealthy := err == nil && len(failed) == 0
 	if len(c.Endpoints) == 0 || hostaddr.IsOwn(host) {
-		serving.Report(r, c.component.Fault.Name, isHealthy)
+		r.Serves(c.component.Fault.Name, isHealthy)
 	}
 	c.component.up.Bool(r, isHealthy, host)
 	c.component.requestTook.Set(r, response.Took.Seconds(), host)
