@@ -20,6 +20,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { checktest.Main(m, service.Check) }
@@ -31,17 +32,10 @@ type nodeTest struct {
 	settings map[string]check.Settings
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (n *nodeTest) kubectl(t *testing.T, stdin string, args ...string) {
 	t.Helper()
 	_, err := n.Kubectl(t.Context(), stdin, args...)
-	must(t, err)
+	try.Must(t, err)
 }
 
 // clusterAddress is that of the API's Service.
@@ -52,7 +46,7 @@ func TestNode(t *testing.T) {
 	cluster := real.NeedCluster(t, real.ClusterOptions{Nodes: 1})
 	node := cluster.Nodes[0]
 	file := filepath.Join(t.TempDir(), "grapevine.yml")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, `
+	try.Must(t, os.WriteFile(file, fmt.Appendf(nil, `
 checks:
   apiserver: {kubeconfig: %[2]q, thresholds: {get_latency: {warning: 0s, critical: 0s}}}
   kubelet: {kubeconfig: %[2]q, node_name: %[3]s, health_url: %[4]q, interval: 5s, node_interval: 1s, thresholds: {lease_age: {warning: 0.35, critical: 0.5}}}
@@ -60,7 +54,7 @@ checks:
   service: {kubeconfig: %[1]q, node_ports: ["%[5]s:30443"], thresholds: {connect: {warning: 0s, critical: 0s}}}
 `, cluster.APIServer.Kubeconfig, node.Kubeconfig, node.Name, node.HealthURL, node.IP), 0o600))
 	configuration, err := config.Load(file, Checks)
-	must(t, err)
+	try.Must(t, err)
 	settings := configuration.Settings
 	n := &nodeTest{cluster, node, settings}
 	start := func(name string) *checktest.Checker { return checktest.Start(t, settings[name], checktest.Env()) }
@@ -126,7 +120,7 @@ func (n *nodeTest) pods(t *testing.T, c *checktest.Checker) {
 // service breaks the rules of kube-proxy.
 func (n *nodeTest) service(t *testing.T, r *checktest.Remote) {
 	host, port, err := net.SplitHostPort(strings.TrimPrefix(n.APIServer.URL, "https://"))
-	must(t, err)
+	try.Must(t, err)
 	n.kubectl(t, fmt.Sprintf(`
 {apiVersion: v1, kind: Service, metadata: {name: way-in, namespace: default}, spec: {type: NodePort, ports: [{port: 443, targetPort: %[2]s, nodePort: 30443}]}}
 ---
@@ -140,9 +134,9 @@ func (n *nodeTest) service(t *testing.T, r *checktest.Remote) {
 	}
 	got.Has(1, "service_up", clusterAddress)
 
-	must(t, n.Proxy.Pause()) // so that it does not write its rules again
+	try.Must(t, n.Proxy.Pause()) // so that it does not write its rules again
 	_, err = n.Run(t.Context(), "nft", "delete", "table", "ip", "kube-proxy")
-	must(t, err)
+	try.Must(t, err)
 	got = r.Await(t, clusterAddress, health.Critical, "cannot be reached from this node: ", "though the API server itself", "kube-proxy")
 	if v := got.Verdict(clusterAddress); len(v.Findings) != 1 || len(v.Findings[0].RuledOut) != 1 {
 		t.Errorf("findings %+v", v.Findings)
@@ -182,12 +176,12 @@ func (n *nodeTest) kubelet(t *testing.T, c *checktest.Checker) {
 	n.kubectl(t, "", "cordon", n.Name)
 	c.Until(t, "the cordon is seen", func(s checktest.Seen) bool { return slices.Equal(s.States, []check.State{check.Cordoned}) })
 
-	must(t, n.Kubelet.Pause())
+	try.Must(t, n.Kubelet.Pause())
 	c.Await(t, "lease", health.Critical).Expect("healthz", health.Critical, "does not answer: no answer within")
-	must(t, n.Kubelet.Resume())
+	try.Must(t, n.Kubelet.Resume())
 	c.Healthy(t)
 
-	must(t, n.Containerd.Kill())
+	try.Must(t, n.Containerd.Kill())
 	got = c.Await(t, "node", health.Critical, "has not been ready since", "KubeletNotReady")
 	if f := got.Verdict("node").Findings[0]; f.Fault != "lease" || !slices.Equal(f.Blamed, []fault.Suspect{{Fault: fault.CRI}}) {
 		t.Errorf("finding %+v", f)
@@ -204,14 +198,14 @@ func (n *nodeTest) apiserver(t *testing.T, c *checktest.Checker) {
 	c.Await(t, host, health.Warning, "has a certificate that expires in ")
 	c.Now = time.Now
 
-	must(t, n.Etcd.Members[0].Pause())
+	try.Must(t, n.Etcd.Members[0].Pause())
 	got = c.Until(t, "etcd is blamed", func(s checktest.Seen) bool {
 		return slices.ContainsFunc(s.Verdict(host).Findings, func(f check.Finding) bool { return slices.Contains(f.Blamed, fault.Suspect{Fault: fault.Etcd}) })
 	})
 	got.Expect(host, health.Critical, "cannot reach etcd")
-	must(t, n.Etcd.Members[0].Resume())
+	try.Must(t, n.Etcd.Members[0].Resume())
 	c.Healthy(t)
-	must(t, n.APIServer.Kill())
+	try.Must(t, n.APIServer.Kill())
 	got = c.Run(t)
 	got.Expect(host, health.Critical, "does not answer: connection refused")
 	got.Has(0, "apiserver_up", host)

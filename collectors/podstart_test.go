@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // startPodsCheck starts the check pods with the runtime and the pod logs of the node.
@@ -19,10 +20,10 @@ func (n *nodeTest) startPodsCheck(t *testing.T, kubeconfig string) *checktest.Ch
 		"/grapevine.yml": fmt.Sprintf("checks: {pods: {kubeconfig: %q, node_name: %s, start_timeout: 2s, interval: 1m, timeout: 40s}}", kubeconfig, n.Name),
 	})
 	configuration, err := config.Load(env.Files.Path("/grapevine.yml"), Checks)
-	must(t, err)
+	try.Must(t, err)
 	env.Files.Root = fmt.Sprintf("/proc/%d/root", n.Pid())
-	must(t, os.MkdirAll(env.Files.Path("/var/lib/kubelet"), 0o700))
-	must(t, os.WriteFile(env.Files.Path("/var/lib/kubelet/config.yaml"), []byte("containerRuntimeEndpoint: unix://"+n.Containerd.Socket), 0o600))
+	try.Must(t, os.MkdirAll(env.Files.Path("/var/lib/kubelet"), 0o700))
+	try.Must(t, os.WriteFile(env.Files.Path("/var/lib/kubelet/config.yaml"), []byte("containerRuntimeEndpoint: unix://"+n.Containerd.Socket), 0o600))
 	return checktest.Start(t, configuration.Settings["pods"], env)
 }
 
@@ -31,7 +32,7 @@ func (n *nodeTest) podStarts(t *testing.T) {
 	withEvents := n.startPodsCheck(t, n.APIServer.Kubeconfig)
 	asKubelet := n.startPodsCheck(t, n.Kubeconfig)
 	broken := filepath.Join(n.Containerd.CNIDir, "00-broken.conflist")
-	must(t, os.WriteFile(broken, []byte(`{"cniVersion": "0.4.0", "name": "old", "plugins": [{"type": "removed"}]}`), 0o600))
+	try.Must(t, os.WriteFile(broken, []byte(`{"cniVersion": "0.4.0", "name": "old", "plugins": [{"type": "removed"}]}`), 0o600))
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: default}, spec: {automountServiceAccountToken: false, " +
 		"volumes: [{name: v, %s}], containers: [{name: main, image: %q, volumeMounts: [{name: v, mountPath: /v}]}]}}"
 	n.kubectl(t, fmt.Sprintf(pod, "no-secret", "secret: {secretName: none}", real.PauseImage), "apply", "-f", "-")
@@ -39,7 +40,7 @@ func (n *nodeTest) podStarts(t *testing.T) {
 
 	withEvents.Await(t, podstart.Subject, health.Critical, "get no network", `failed to find plugin "removed"`, "(pod default/web)")
 	asKubelet.Await(t, podstart.Subject, health.Critical, "get no sandbox", "(pod default/web)").Has(1, "blocked", "pod-start")
-	must(t, os.Remove(broken))
+	try.Must(t, os.Remove(broken))
 	withEvents.Await(t, podstart.Subject, health.OK)
 	asKubelet.Await(t, podstart.Subject, health.OK)
 }

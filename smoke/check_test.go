@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func nodeNamed(name string) *check.Env {
@@ -27,7 +28,7 @@ func startCheck(t *testing.T, env *check.Env, kubeconfig string, edit func(*sett
 	s.Kubeconfig = kubeconfig
 	edit(s)
 	run, err := s.Start(env)
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(env.Close)
 	return checktest.Of(run, 4*longPatience)
 }
@@ -107,7 +108,7 @@ func TestWebhookDoesNotAnswer(t *testing.T) {
 
 func TestCheckSettings(t *testing.T) {
 	s := Check.Settings().(*settings)
-	must(t, s.Validate())
+	try.Must(t, s.Validate())
 	s.Interval = time.Minute
 	if err := s.Validate(); err == nil || err.Error() != "deadline: 1m0s is too long for an interval of 1m0s" {
 		t.Error(err)

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestReportFitsTerminationMessage has a client that reaches nothing.
@@ -76,7 +78,7 @@ func TestPodWithoutTask(t *testing.T) {
 
 func TestVolume(t *testing.T) {
 	task := Task{Key: "k", Run: "r", Dir: t.TempDir()}
-	must(t, task.checkVolume(t.Context()))
+	try.Must(t, task.checkVolume(t.Context()))
 	task.Dir += "/missing"
 	if err := task.checkVolume(t.Context()); err == nil || !strings.HasPrefix(err.Error(), "writing to the volume failed: ") {
 		t.Errorf("without a volume: %v", err)

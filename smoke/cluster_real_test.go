@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // clusterTest tests runs in a real cluster.
@@ -49,7 +50,7 @@ func TestRealCluster(t *testing.T) {
 	})
 	t.Run("faults", c.testFaults)
 	t.Run("unusable nodes", c.testUnusableNodes)
-	must(t, c.APIServer.Kill())
+	try.Must(t, c.APIServer.Kill())
 	r := makeRun(t.Context(), t, c.admin, settingsFor("smoke-none"), Options{}, nil)
 	expectFailure(t, r, StepAdmit, health.Unknown, "does not answer: connection refused")
 }
@@ -57,7 +58,7 @@ func TestRealCluster(t *testing.T) {
 func (c clusterTest) apply(t *testing.T, manifest string) {
 	t.Helper()
 	_, err := c.Kubectl(t.Context(), manifest, "apply", "-f", "-")
-	must(t, err)
+	try.Must(t, err)
 }
 
 // testTwoRuns makes two runs at the same time, as the two sides of a partition do.
@@ -80,17 +81,17 @@ func (c clusterTest) testTwoRuns(t *testing.T) {
 // the pod network does not enforce a NetworkPolicy, and the storage class does not exist.
 func (c clusterTest) testLimitedAccount(t *testing.T) {
 	manifest, err := os.ReadFile("../deploy/smoke.yaml")
-	must(t, err)
+	try.Must(t, err)
 	c.apply(t, strings.ReplaceAll(string(manifest), "\n  #- {", "\n  - {"))
 	token, err := c.Kubectl(t.Context(), "", "create", "token", "grapevine-smoke", "-n", "grapevine-smoke")
-	must(t, err)
+	try.Must(t, err)
 	kubeconfig, err := clientcmd.LoadFromFile(c.APIServer.Kubeconfig)
-	must(t, err)
+	try.Must(t, err)
 	for name := range kubeconfig.AuthInfos {
 		kubeconfig.AuthInfos[name] = &clientcmdapi.AuthInfo{Token: strings.TrimSpace(token)}
 	}
 	path := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, clientcmd.WriteToFile(*kubeconfig, path))
+	try.Must(t, clientcmd.WriteToFile(*kubeconfig, path))
 	s := settingsFor("grapevine-smoke")
 	s.PriorityClass = "grapevine-smoke"
 	s.Steps.Policy = true
@@ -114,7 +115,7 @@ func (c clusterTest) testLimitedAccount(t *testing.T) {
 	expectNoObjects(t, c.Cluster, s.Namespace)
 
 	nobody, err := c.APIServer.KubeconfigFor("nobody")
-	must(t, err)
+	try.Must(t, err)
 	r = makeRun(t.Context(), t, openClient(t, nobody), settingsFor("smoke-nobody"), Options{}, nil)
 	expectFailure(t, r, StepAdmit, health.Unknown, "refused to list nodes", `User "nobody" cannot list resource "nodes"`)
 }
@@ -153,7 +154,7 @@ webhooks:
 	}
 	expectFailure(t, r, StepAdmit, health.Critical, "cannot create pods", "broken.example.org", "connection refused")
 	_, err := c.Kubectl(t.Context(), "", "delete", "namespace", "smoke-going", "--wait=false")
-	must(t, err)
+	try.Must(t, err)
 	r = makeRun(t.Context(), t, c.admin, settingsFor("smoke-going"), Options{}, nil)
 	expectFailure(t, r, StepAdmit, health.Unknown, "the namespace smoke-going is being removed: since ")
 	expectNoObjects(t, c.Cluster, "smoke-quota")
@@ -204,7 +205,7 @@ func (c clusterTest) testKilledRun(t *testing.T) {
 
 	s.Deadline = 6 * time.Second // the cluster removes the objects half a minute later
 	startRun(s)
-	must(t, retryUntilNil(t.Context(), func() error {
+	try.Must(t, retryUntilNil(t.Context(), func() error {
 		objects, err := listByNamespace(t.Context(), c.Cluster)
 		if err == nil && objects[s.Namespace] != "" {
 			err = fmt.Errorf("the cluster has not removed %s", objects[s.Namespace])
@@ -226,7 +227,7 @@ func (c clusterTest) testElection(t *testing.T) {
 		env := checktest.Env()
 		env.Node = node
 		run, err := s.Start(env)
-		must(t, err)
+		try.Must(t, err)
 		t.Cleanup(env.Close)
 		return checktest.Of(run, 4*longPatience)
 	}
@@ -250,7 +251,7 @@ func (c clusterTest) testUnusableNodes(t *testing.T) {
 	kubectl := func(args ...string) {
 		t.Helper()
 		_, err := c.Kubectl(t.Context(), "", args...)
-		must(t, err)
+		try.Must(t, err)
 	}
 	kubectl("cordon", "node-0", "node-2")
 	r := makeRun(t.Context(), t, c.admin, settingsFor("smoke-nodes"), Options{}, nil)

@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // containerTest tests a container runtime on a host of its own.
@@ -65,7 +66,7 @@ func TestCRIContainers(t *testing.T) {
 	}
 	r := c.makeQuietRun(t, longPatience)
 	expectStep(t, r, StepImage, health.Critical, "has no image localhost/grapevine:1: load it with grapevine image")
-	must(t, containerd.Import(t.Context(), image))
+	try.Must(t, containerd.Import(t.Context(), image))
 	c.testRuntimeFaults(t)
 }
 
@@ -105,7 +106,7 @@ func (c *containerTest) makeRunWithHook(ctx context.Context, t *testing.T, patie
 		onStep(step)
 	}
 	r, err := RunContainers(ctx, s, o)
-	must(t, err)
+	try.Must(t, err)
 	return r
 }
 
@@ -126,7 +127,7 @@ func (c *containerTest) testRuntimeFaults(t *testing.T) {
 
 	r = c.makeRunWithFault(t.Context(), t, longPatience/3, StepServer, func() {
 		_, err := c.host.Run(t.Context(), "/bin/sh", "-ec", "cd /sys/class/net; for i in "+c.bridge+"/brif/*; do ip link set ${i##*/} down; done")
-		must(t, err)
+		try.Must(t, err)
 	})
 	expectStep(t, r, StepContainerTCP, health.Critical, "between two containers: the server at ", "does not answer over TCP", "smoke server of run")
 	c.expectNothingLeft(t, r)
@@ -137,10 +138,10 @@ func (c *containerTest) testRuntimeFaults(t *testing.T) {
 	expectStep(t, r, StepClient, health.Unknown, "interrupted")
 	c.expectNothingLeft(t, r)
 
-	r = c.makeRunWithFault(t.Context(), t, shortPatience, StepImage, func() { must(t, c.daemon.Pause()) })
+	r = c.makeRunWithFault(t.Context(), t, shortPatience, StepImage, func() { try.Must(t, c.daemon.Pause()) })
 	expectStep(t, r, StepServer, health.Critical, "does not respond: it accepted a connection", "it was asked to start a server")
 	expectStep(t, r, StepDelete, health.Unknown, "does not remove")
-	must(t, c.daemon.Resume())
+	try.Must(t, c.daemon.Resume())
 
 	c.testKilledContainerRun(t)
 }
@@ -164,7 +165,7 @@ func (c *containerTest) testKilledContainerRun(t *testing.T) {
 			t.Errorf("%v: %s", r.Status, r.Reason)
 		}
 		objects, err = c.listObjects()
-		must(t, err)
+		try.Must(t, err)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/containers"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // fakeRuntime is a container runtime whose containers end at once.
@@ -161,7 +162,7 @@ func TestContainerSpecs(t *testing.T) {
 		server := runtime.started[0]
 		client := runtime.started[1]
 		var task Task
-		must(t, json.Unmarshal([]byte(strings.TrimPrefix(client.Env[0], TaskVariable+"=")), &task))
+		try.Must(t, json.Unmarshal([]byte(strings.TrimPrefix(client.Env[0], TaskVariable+"=")), &task))
 		if server.Network != client.Network || task.Name != server.Name+"." || task.Peer.Addrs[0].String() != "10.0.0.7" || !slices.Equal(task.Steps, wantSteps) {
 			t.Errorf("%s: server %+v, client %+v", kind, server, client)
 		}

@@ -12,6 +12,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // serveFakeAPI starts an API server that is a handler, and returns the path of a kubeconfig for it.
@@ -25,7 +26,7 @@ func serveFakeAPI(t *testing.T, handler http.Handler) string {
 	config.Contexts["x"] = &clientcmdapi.Context{Cluster: "c", AuthInfo: "u"}
 	config.CurrentContext = "x"
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, clientcmd.WriteToFile(*config, kubeconfig))
+	try.Must(t, clientcmd.WriteToFile(*config, kubeconfig))
 	return kubeconfig
 }
 

@@ -15,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // fakeCluster is an API server that stores objects. Its pods start and succeed at once.
@@ -42,7 +44,7 @@ func newFakeCluster(nodes ...string) *fakeCluster {
 func (c *fakeCluster) add(t *testing.T, resource string, object runtime.Object) {
 	t.Helper()
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
-	must(t, err)
+	try.Must(t, err)
 	stored := &unstructured.Unstructured{Object: content}
 	c.objects[resource+"/"+stored.GetName()] = stored
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // undo ends a fault, and returns when its effects are over.
@@ -144,7 +145,7 @@ func (c clusterTest) testFaults(t *testing.T) {
 func (c clusterTest) testFault(t *testing.T, fault clusterFault) {
 	node := c.Nodes[fault.node]
 	undo, err := fault.inject(t.Context(), c.Cluster, node)
-	must(t, err)
+	try.Must(t, err)
 	r := makeRun(t.Context(), t, c.admin, settingsFor("smoke-faults"), Options{Nodes: []string{"node-0", node.Name}}, fault.hooks)
 	critical := slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool { return s.Status != health.Critical })
 	if len(critical) != 1 || critical[0].Name != fault.wantStep || !slices.Equal(slices.Sorted(slices.Values(critical[0].Nodes)), fault.wantNodes) {
@@ -155,7 +156,7 @@ func (c clusterTest) testFault(t *testing.T, fault clusterFault) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	must(t, undo(ctx))
+	try.Must(t, undo(ctx))
 }
 
 // waitUntilReady waits until a kubelet has reported after some time that its node is ready, and the

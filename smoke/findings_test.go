@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestJudgeClients has two clients, of which the second reaches the service only sometimes, and the
@@ -24,7 +25,7 @@ func TestJudgeClients(t *testing.T) {
 		message, err := json.Marshal(ClientReport{Findings: []Finding{
 			{Step: StepTCP, Seconds: 1}, {Step: StepUDP, Seconds: 2, Problem: "lost"}, service, {Step: StepDNS}, {Step: StepAPI},
 		}})
-		must(t, err)
+		try.Must(t, err)
 		terminated := &corev1.ContainerStateTerminated{Message: string(message)}
 		r.pods[r.podNames(roleClient)[i]] = &corev1.Pod{Status: corev1.PodStatus{
 			ContainerStatuses: []corev1.ContainerStatus{{Name: containerName, State: corev1.ContainerState{Terminated: terminated}}},

@@ -20,26 +20,20 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // writeImage writes the image that the pods run to a file, and returns its path.
 func writeImage(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "image.tar")
 	f, err := os.Create(path)
-	must(t, err)
+	try.Must(t, err)
 	image := containers.Image{Names: []string{containers.DefaultImage}, Binary: need.Program(t, "grapevine")}
-	must(t, image.Write(f))
-	must(t, f.Close())
+	try.Must(t, image.Write(f))
+	try.Must(t, f.Close())
 	return path
 }
 
@@ -50,7 +44,7 @@ func startCluster(t *testing.T, o real.ClusterOptions) *real.Cluster {
 	cluster := real.NeedCluster(t, o)
 	image := writeImage(t)
 	for _, n := range cluster.Nodes {
-		must(t, n.Containerd.Import(t.Context(), image))
+		try.Must(t, n.Containerd.Import(t.Context(), image))
 	}
 	return cluster
 }
@@ -58,7 +52,7 @@ func startCluster(t *testing.T, o real.ClusterOptions) *real.Cluster {
 func openClient(t *testing.T, kubeconfig string) *kube.Client {
 	t.Helper()
 	c, err := kube.Open(kubeconfig, nodefiles.Default(), log.NewNopLogger())
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(c.Close)
 	return c
 }
@@ -90,7 +84,7 @@ func shortenClientTime(r *run) { r.clientTime = 8 * time.Second }
 
 func makeRun(ctx context.Context, t *testing.T, c *kube.Client, s Settings, o Options, hooks partHooks) Report {
 	t.Helper()
-	must(t, s.Validate())
+	try.Must(t, s.Validate())
 	r := newRun(ctx, c, s, o)
 	r.afterPart = func(step string) {
 		if hook := hooks[step]; hook != nil {

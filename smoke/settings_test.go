@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestSettings(t *testing.T) {
@@ -41,7 +43,7 @@ func TestSettings(t *testing.T) {
 // not exist.
 func TestManifest(t *testing.T) {
 	content, err := os.ReadFile("../deploy/smoke.yaml")
-	must(t, err)
+	try.Must(t, err)
 	manifests := strings.Split(string(content), "\n---\n")
 	type object struct {
 		Metadata struct {
@@ -52,10 +54,10 @@ func TestManifest(t *testing.T) {
 	}
 	for i, created := range []any{namespaceObject("grapevine-smoke"), quotaObject()} {
 		var inManifest, inRun object
-		must(t, yaml.Unmarshal([]byte(manifests[i]), &inManifest))
+		try.Must(t, yaml.Unmarshal([]byte(manifests[i]), &inManifest))
 		encoded, err := json.Marshal(created)
-		must(t, err)
-		must(t, json.Unmarshal(encoded, &inRun))
+		try.Must(t, err)
+		try.Must(t, json.Unmarshal(encoded, &inRun))
 		if !reflect.DeepEqual(inManifest, inRun) {
 			t.Errorf("the manifest has %v, a run creates %v", inManifest, inRun)
 		}

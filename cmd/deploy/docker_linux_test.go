@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestDockerLoadsAndRemovesTheImage(t *testing.T) {
@@ -15,9 +16,9 @@ func TestDockerLoadsAndRemovesTheImage(t *testing.T) {
 	nodes := []corev1.Node{newNode("n1", corev1.ConditionTrue)}
 	nodes[0].Status.NodeInfo.ContainerRuntimeVersion = "docker://28.0.1"
 	built := smallImages(t, "a")
-	must(t, loadImages(t.Context(), nil, nodes, built, "ssh"))
+	try.Must(t, loadImages(t.Context(), nil, nodes, built, "ssh"))
 	_, err := dockerd.Docker(t.Context(), "tag", "localhost/grapevine:"+built.tag, "localhost/grapevine:1")
-	must(t, err)
+	try.Must(t, err)
 	removeImages(t.Context(), nodes, "ssh")
 	left, err := dockerd.Docker(t.Context(), "images", "--format={{.Tag}}")
 	if strings.TrimSpace(left) != "1" {

@@ -15,19 +15,14 @@ import (
 	memoryregistry "github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/grapevine-mesh/grapevine/test/try"
+)
 
 func expectError(t *testing.T, err error, want string) {
 	t.Helper()
 	if want == "" {
-		must(t, err)
+		try.Must(t, err)
 	} else if err == nil || !strings.Contains(err.Error(), want) {
 		t.Fatalf("got the error %v, want %q", err, want)
 	}
@@ -43,12 +38,12 @@ func smallImages(t *testing.T, content string) images {
 			Machine: uint16(machine),
 			Version: uint32(elf.EV_CURRENT),
 		})
-		must(t, err)
+		try.Must(t, err)
 		binaries[architecture] = filepath.Join(dir, architecture)
-		must(t, os.WriteFile(binaries[architecture], append(header, content...), 0o600))
+		try.Must(t, os.WriteFile(binaries[architecture], append(header, content...), 0o600))
 	}
 	built, err := writeImages(dir, "localhost/grapevine", "0.2.0+7.g12345678", binaries)
-	must(t, err)
+	try.Must(t, err)
 	return built
 }
 
@@ -70,14 +65,14 @@ func TestPushHasAllArchitectures(t *testing.T) {
 	server := httptest.NewServer(memoryregistry.New(memoryregistry.Logger(log.New(io.Discard, "", 0))))
 	defer server.Close()
 	r, err := parseRegistry(server.URL)
-	must(t, err)
+	try.Must(t, err)
 	pushed, err := r.push(t.Context(), smallImages(t, "a"))
-	must(t, err)
+	try.Must(t, err)
 	for _, architecture := range supportedArchitectures {
 		image, err := remote.Image(r.repository.Digest(pushed.digest), remote.WithPlatform(v1.Platform{OS: "linux", Architecture: architecture}))
-		must(t, err)
+		try.Must(t, err)
 		config, err := image.ConfigFile()
-		must(t, err)
+		try.Must(t, err)
 		if config.Architecture != architecture {
 			t.Errorf("a node with %s gets %s", architecture, config.Architecture)
 		}
@@ -91,7 +86,7 @@ func TestParseRegistry(t *testing.T) {
 		"http://localhost:5000":        "localhost:5000/grapevine",
 	} {
 		r, err := parseRegistry(address)
-		must(t, err)
+		try.Must(t, err)
 		if r.written != want {
 			t.Errorf("%s: %s, want %s", address, r.written, want)
 		}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func newNode(name string, ready corev1.ConditionStatus) corev1.Node {
@@ -21,7 +23,7 @@ func newNode(name string, ready corev1.ConditionStatus) corev1.Node {
 // standIn puts a script into PATH, and returns the file to which it prints.
 func standIn(t *testing.T, program, script string) (log string) {
 	path := filepath.Join(t.TempDir(), program)
-	must(t, os.WriteFile(path, []byte("#!/bin/sh\nexec 3>&1 >>\"$0.log\"\n"+script), 0o700))
+	try.Must(t, os.WriteFile(path, []byte("#!/bin/sh\nexec 3>&1 >>\"$0.log\"\n"+script), 0o700))
 	t.Setenv("PATH", filepath.Dir(path)+":"+os.Getenv("PATH"))
 	return path + ".log"
 }
@@ -33,7 +35,7 @@ func standInSSH(t *testing.T, run string) (log string) {
 
 func readFile(t *testing.T, path string) string {
 	content, err := os.ReadFile(path)
-	must(t, err)
+	try.Must(t, err)
 	return string(content)
 }
 
@@ -42,7 +44,7 @@ func TestEachNodeGetsItsArchitecture(t *testing.T) {
 	built := smallImages(t, "a")
 	nodes := []corev1.Node{newNode("amd64", corev1.ConditionTrue), newNode("arm64", corev1.ConditionTrue)}
 	nodes[1].Status.NodeInfo.Architecture = "arm64"
-	must(t, loadImages(t.Context(), nil, nodes, built, "ssh"))
+	try.Must(t, loadImages(t.Context(), nil, nodes, built, "ssh"))
 	for architecture, file := range built.files {
 		if readFile(t, log+"."+architecture) != readFile(t, file) {
 			t.Errorf("the node with %s has got another image", architecture)
@@ -67,7 +69,7 @@ func TestCommandFitsTheRuntime(t *testing.T) {
 			node.Labels = map[string]string{c.label: "true"}
 			node.Status.NodeInfo.ContainerRuntimeVersion = c.runtime
 			node.Status.NodeInfo.KubeletVersion = c.kubelet
-			must(t, loadImages(t.Context(), nil, []corev1.Node{node}, built, "ssh"))
+			try.Must(t, loadImages(t.Context(), nil, []corev1.Node{node}, built, "ssh"))
 			if got := readFile(t, log); !strings.Contains(got, "; "+c.want) {
 				t.Errorf("%s, want %s", got, c.want)
 			}
@@ -90,7 +92,7 @@ func TestLocalClusters(t *testing.T) {
 			t.Setenv("KIND_EXPERIMENTAL_PROVIDER", "")
 			expectError(t, loadImages(t.Context(), nil, nodes, built, "ssh"), program+" is not in PATH")
 			log := standIn(t, program, `echo $KIND_EXPERIMENTAL_PROVIDER "$@"`)
-			must(t, loadImages(t.Context(), nil, nodes, built, "ssh"))
+			try.Must(t, loadImages(t.Context(), nil, nodes, built, "ssh"))
 			if got := readFile(t, log); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}

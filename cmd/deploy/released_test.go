@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/grapevine-mesh/grapevine/test/samples"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // make deploy reads each variable that a released version has read.
@@ -15,8 +16,8 @@ func TestVariablesAreKept(t *testing.T) {
 	kubeconfig := filepath.Join(dir, "kubeconfig")
 	values := filepath.Join(dir, "values.yaml")
 	const contexts = "contexts: [{name: paris, context: {cluster: c}}]\nclusters: [{name: c, cluster: {server: 'https://paris.invalid'}}]"
-	must(t, os.WriteFile(kubeconfig, []byte(contexts), 0o600))
-	must(t, os.WriteFile(values, []byte("events: true"), 0o600))
+	try.Must(t, os.WriteFile(kubeconfig, []byte(contexts), 0o600))
+	try.Must(t, os.WriteFile(values, []byte("events: true"), 0o600))
 	t.Setenv("KUBECONFIG", kubeconfig)
 	t.Setenv("CONTEXT", "paris")
 	t.Setenv("REGISTRY", "registry.invalid/team")
@@ -26,9 +27,9 @@ func TestVariablesAreKept(t *testing.T) {
 	t.Setenv("ARCHS", "amd64 arm64")
 
 	s, err := readSettings()
-	must(t, err)
+	try.Must(t, err)
 	c, err := openCluster(s.context) // sends no request
-	must(t, err)
+	try.Must(t, err)
 	isRead := map[string]bool{
 		"KUBECONFIG": c.config.Host == "https://paris.invalid",
 		"CONTEXT":    c.context == "paris",

@@ -19,16 +19,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 const day = 24 * time.Hour
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // fakeNode is the file system of a node.
 type fakeNode struct {
@@ -38,14 +32,14 @@ type fakeNode struct {
 
 func (n fakeNode) write(path string, content ...string) {
 	n.Helper()
-	must(n.T, os.MkdirAll(filepath.Dir(n.root+path), 0o700))
-	must(n.T, os.WriteFile(n.root+path, []byte(strings.Join(content, "\n")), 0o600))
+	try.Must(n.T, os.MkdirAll(filepath.Dir(n.root+path), 0o700))
+	try.Must(n.T, os.WriteFile(n.root+path, []byte(strings.Join(content, "\n")), 0o600))
 }
 
 func (n fakeNode) read(path string) string {
 	n.Helper()
 	content, err := os.ReadFile(n.root + path)
-	must(n.T, err)
+	try.Must(n.T, err)
 	return string(content)
 }
 
@@ -61,7 +55,7 @@ func (n fakeNode) readDER(path string) string {
 func (n fakeNode) issue(dir, ca string, names ...string) *real.PKI {
 	n.Helper()
 	pki, err := real.NewPKI(n.root+dir, ca)
-	must(n.T, err)
+	try.Must(n.T, err)
 	for _, name := range names {
 		var o real.CertOptions
 		name, expired := strings.CutPrefix(name, "-")
@@ -69,7 +63,7 @@ func (n fakeNode) issue(dir, ca string, names ...string) *real.PKI {
 			o.NotAfter = time.Now().Add(-3*day - time.Hour)
 		}
 		_, err = pki.Issue(name, o)
-		must(n.T, err)
+		try.Must(n.T, err)
 	}
 	return pki
 }
@@ -113,7 +107,7 @@ func newKubeadmNode(t *testing.T) fakeNode {
 	n.write("/var/lib/kubelet/config.yaml", "authentication: {x509: {clientCAFile: "+pki+"ca.crt}}")
 	n.write("/etc/kubernetes/kubelet.conf", "users:\n- user:\n    client-certificate: "+kubelet+"kubelet-client-current.pem")
 	n.write(kubelet+"kubelet-client-2026-02-02.pem", n.read(pki+"controller-manager.crt"), n.read(pki+"controller-manager.key"))
-	must(t, os.Symlink(kubelet+"kubelet-client-2026-02-02.pem", n.root+kubelet+"kubelet-client-current.pem"))
+	try.Must(t, os.Symlink(kubelet+"kubelet-client-2026-02-02.pem", n.root+kubelet+"kubelet-client-current.pem"))
 	return n
 }
 
@@ -169,7 +163,7 @@ func TestFindings(t *testing.T) {
 	}{
 		"expired, of Kubespray's etcd": {func(n fakeNode) {
 			n.issue("/etc/ssl/etcd/ssl", "etcd-ca", "-member-node1")
-			must(n.T, os.Remove(n.root+"/etc/kubernetes/manifests/etcd.yaml"))
+			try.Must(n.T, os.Remove(n.root+"/etc/kubernetes/manifests/etcd.yaml"))
 			n.write("/etc/etcd.env", "ETCD_CERT_FILE=/etc/ssl/etcd/ssl/member-node1.crt")
 		}, "/etc/ssl/etcd/ssl/member-node1.crt", health.Critical, "expired 3 days ago: on "},
 		"expired in a kubeconfig": {func(n fakeNode) {
@@ -183,7 +177,7 @@ func TestFindings(t *testing.T) {
 			n.write(pki+"ca.crt", n.read(pki+"ca.crt"), old)
 		}, api, health.OK, ""},
 		"another key": {func(n fakeNode) { n.write(pki+"apiserver.key", n.read(pki+"ca.key")) }, api, health.Critical, "does not match its private key"},
-		"no key":      {func(n fakeNode) { must(n.T, os.Remove(n.root+pki+"apiserver.key")) }, api, health.OK, ""},
+		"no key":      {func(n fakeNode) { try.Must(n.T, os.Remove(n.root+pki+"apiserver.key")) }, api, health.OK, ""},
 		"large":       {func(n fakeNode) { n.write(api, strings.Repeat("# a bundle\n", 100_000)) }, api, health.Unknown, "is not checked: "},
 		"empty":       {func(n fakeNode) { n.write(api) }, api, health.Critical, "cannot be used: it has no certificate in PEM format"},
 		"malformed":   {func(n fakeNode) { n.write(api, "-----BEGIN CERTIFICATE-----\nYWJj\n-----END CERTIFICATE-----") }, api, health.Critical, "cannot be used: x509: malformed certificate"},
@@ -205,7 +199,7 @@ func TestFindings(t *testing.T) {
 		"expired, of administrators": {func(n fakeNode) {
 			n.writeKubeconfig("/etc/kubernetes/admin.conf", pki+"ca.crt", pki+"old")
 		}, "/etc/kubernetes/admin.conf", health.Warning, "expired 3 days ago: on "},
-		"a directory": {func(n fakeNode) { must(n.T, errors.Join(os.Remove(n.root+api), os.Mkdir(n.root+api, 0o700))) }, api, health.Critical, "is not a regular file"},
+		"a directory": {func(n fakeNode) { try.Must(n.T, errors.Join(os.Remove(n.root+api), os.Mkdir(n.root+api, 0o700))) }, api, health.Critical, "is not a regular file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -223,9 +217,9 @@ func TestTimeLeft(t *testing.T) {
 	begins := time.Now()
 	ends := begins.Add(365 * day)
 	_, err := authority.Issue("year", real.CertOptions{NotAfter: ends})
-	must(t, err)
+	try.Must(t, err)
 	_, err = authority.Issue("day", real.CertOptions{NotAfter: begins.Add(day)})
-	must(t, err)
+	try.Must(t, err)
 	s := Check.Settings().(*settings)
 	s.Paths = []pattern{"/data/*r.crt", "/data/day.crt"}
 	env := checktest.Env()
@@ -314,11 +308,11 @@ func TestDiskThatHangs(t *testing.T) {
 	t.Parallel()
 	disk := real.NeedSlowDisk(t)
 	authority, err := real.NewPKI(t.TempDir(), "own")
-	must(t, err)
+	try.Must(t, err)
 	hangs := filepath.Join(disk.Dir, "etcd.crt")
 	content, err := os.ReadFile(authority.CAFile())
-	must(t, err)
-	must(t, os.WriteFile(hangs, content, 0o600))
+	try.Must(t, err)
+	try.Must(t, os.WriteFile(hangs, content, 0o600))
 	s := Check.Settings().(*settings)
 	s.Paths = []pattern{pattern(authority.CAFile()), pattern(hangs)}
 	s.Timeout = time.Second

@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestObjects(t *testing.T) {
@@ -111,7 +112,7 @@ func TestMissingRightsTurnItOff(t *testing.T) {
 	env := emptyNode(t)
 	defer env.Close()
 	run, err := (&settings{Kubeconfig: serve(t, &generated{denied: "events"}).kubeconfig}).Start(env)
-	must(t, err)
+	try.Must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	err = run(ctx, check.NewReport(time.Now))

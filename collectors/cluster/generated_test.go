@@ -21,6 +21,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // generated is an API server whose objects a test writes as JSON.
@@ -45,17 +46,10 @@ func serve(t testing.TB, g *generated) *generated {
 
 func writeKubeconfig(t testing.TB, server, token string) string {
 	path := t.TempDir() + "/kubeconfig"
-	must(t, os.WriteFile(path, fmt.Appendf(nil, `---
+	try.Must(t, os.WriteFile(path, fmt.Appendf(nil, `---
 {current-context: c, contexts: [{name: c, context: {cluster: c, user: u}}],
 clusters: [{name: c, cluster: {server: %q, insecure-skip-tls-verify: true}}], users: [{name: u, user: {token: %q}}]}`, server, token), 0o600))
 	return path
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (g *generated) change(edit func()) {

@@ -17,6 +17,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // realCluster is a control plane without kubelets, in which the agent has a token with the role of the chart.
@@ -29,13 +30,13 @@ type realCluster struct {
 func TestRealControlPlane(t *testing.T) {
 	c := &realCluster{keyFile: t.TempDir() + "/sa.key"}
 	writeKey(t, c.keyFile)
-	must(t, os.Link(c.keyFile, c.keyFile+".pub"))
+	try.Must(t, os.Link(c.keyFile, c.keyFile+".pub"))
 	c.ControlPlane = real.NeedControlPlane(t, real.ControlPlaneOptions{
 		LeaseDuration: 10 * time.Minute,
 		APIServerArgs: []string{"--service-account-signing-key-file=" + c.keyFile, "--service-account-key-file=" + c.keyFile + ".pub", "--request-timeout=10m"},
 	})
 	chart, err := os.ReadFile("../../deploy/helm/grapevine/templates/agent.yaml")
-	must(t, err)
+	try.Must(t, err)
 	rules := regexp.MustCompile(`(?s)\nrules:\n(.*?)\{\{`).FindSubmatch(chart)[1]
 	c.apply(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: agent}\nrules:\n"+string(rules))
 	c.kubeconfig = c.newAccount(t, "agent")
@@ -48,22 +49,22 @@ func TestRealControlPlane(t *testing.T) {
 
 func writeKey(t *testing.T, path string) {
 	key, err := keyutil.MakeEllipticPrivateKeyPEM()
-	must(t, err)
-	must(t, os.RemoveAll(path))
-	must(t, os.WriteFile(path, key, 0o600))
+	try.Must(t, err)
+	try.Must(t, os.RemoveAll(path))
+	try.Must(t, os.WriteFile(path, key, 0o600))
 }
 
 func (c *realCluster) kubectl(t *testing.T, command string) string {
 	t.Helper()
 	output, err := c.Kubectl(t.Context(), "", strings.Fields(command)...)
-	must(t, err)
+	try.Must(t, err)
 	return strings.TrimSpace(output)
 }
 
 func (c *realCluster) apply(t *testing.T, object string) {
 	t.Helper()
 	_, err := c.Kubectl(t.Context(), object, "apply", "--server-side", "--validate=false", "-f", "-")
-	must(t, err)
+	try.Must(t, err)
 }
 
 func (c *realCluster) newAccount(t *testing.T, name string) (kubeconfig string) {
@@ -117,7 +118,7 @@ func (c *realCluster) testWebhook(t *testing.T) {
 		t.Fatalf("no call has failed with %q", words)
 	}
 	wrongCA, err := os.ReadFile(c.APIServer.CAFile)
-	must(t, err)
+	try.Must(t, err)
 	a := startAgent(t, emptyNode(t), c.kubeconfig, time.Now())
 	c.apply(t, webhookJSON(backend.URL, wrongCA))
 	callUntil("failed calling")
@@ -145,10 +146,10 @@ func (c *realCluster) testFlood(t *testing.T) {
 	}
 	for range floodLists + 2 {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.APIServer.URL+"/api/v1/events", nil)
-		must(t, err)
+		try.Must(t, err)
 		request.Header.Set("Authorization", "Bearer "+token)
 		response, err := transport.RoundTrip(request)
-		must(t, err)
+		try.Must(t, err)
 		t.Cleanup(func() { _ = response.Body.Close() })
 	}
 	a.awaitFinding(t, "system:serviceaccount:default:bot", "floods", "list events")
@@ -157,12 +158,12 @@ func (c *realCluster) testFlood(t *testing.T) {
 // testTokens replaces only the key that verifies. So the agent's token is refused, and so is each new one.
 func (c *realCluster) testTokens(t *testing.T) {
 	kubelet, err := c.APIServer.KubeconfigFor("system:node:n1", "system:nodes")
-	must(t, err)
+	try.Must(t, err)
 	config, err := c.Kubectl(t.Context(), "", "--kubeconfig="+kubelet, "config", "view", "--flatten")
-	must(t, err)
+	try.Must(t, err)
 	env := serverNode(t, "--service-account-signing-key-file=/sa.key")
-	must(t, os.WriteFile(env.Files.Path("/etc/kubernetes/kubelet.conf"), []byte(config), 0o600))
-	must(t, os.Link(c.keyFile, env.Files.Path("/sa.key")))
+	try.Must(t, os.WriteFile(env.Files.Path("/etc/kubernetes/kubelet.conf"), []byte(config), 0o600))
+	try.Must(t, os.Link(c.keyFile, env.Files.Path("/sa.key")))
 	withToken := startAgent(t, env, c.kubeconfig, time.Now())
 	withToken.runs(t, 1).Expect("tokens", health.OK)
 
@@ -170,9 +171,9 @@ func (c *realCluster) testTokens(t *testing.T) {
 	c.kubectl(t, "delete serviceaccount removed")
 	removed.Await(t, "authentication", health.Unknown, "own token")
 
-	must(t, c.APIServer.Kill())
+	try.Must(t, c.APIServer.Kill())
 	writeKey(t, c.keyFile+".pub")
-	must(t, c.APIServer.Start(t.Context()))
+	try.Must(t, c.APIServer.Start(t.Context()))
 	withToken.awaitFinding(t, "tokens", "invalid bearer token", "may have changed")
 	startAgent(t, env, c.APIServer.Kubeconfig, time.Now()).awaitFinding(t, "tokens", "/sa.key matches no")
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -37,13 +38,6 @@ func runItem(t *testing.T, env *check.Env, it item) checktest.Seen {
 		t.Errorf("took %v, %+v", took, got.Verdicts)
 	}
 	return got
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestSettings(t *testing.T) {
@@ -85,7 +79,7 @@ func TestMembers(t *testing.T) {
 		{Name: "plain", Script: &script{Shell: "true"}},
 		{Name: "own", Script: &script{Shell: "true"}, Pace: Pace{Interval: 5 * time.Second, FailureThreshold: 7}},
 	}
-	must(t, check.Validate(s))
+	try.Must(t, check.Validate(s))
 	if got := s.Members()["plain"].Schedule(); got != s.Timing {
 		t.Errorf("plain: %+v", got)
 	}
@@ -101,9 +95,9 @@ func TestMembers(t *testing.T) {
 
 func TestProcess(t *testing.T) {
 	sleep, err := exec.LookPath("sleep")
-	must(t, err)
+	try.Must(t, err)
 	content, err := os.ReadFile(sleep)
-	must(t, err)
+	try.Must(t, err)
 	program := fmt.Sprintf("sleeper-%d-with-a-long-name", os.Getpid()) // no other process has this name
 	path := writeProgram(t, program, string(content))
 	for i, seconds := range []string{"1000", "1000", "0", "1000"} { // the third is a zombie until the end
@@ -114,7 +108,7 @@ func TestProcess(t *testing.T) {
 			}
 			cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID}
 		}
-		must(t, cmd.Start())
+		try.Must(t, cmd.Start())
 		t.Cleanup(func() {
 			_ = cmd.Process.Kill()
 			_ = cmd.Wait()
@@ -149,11 +143,11 @@ func TestProcess(t *testing.T) {
 func TestFile(t *testing.T) {
 	env := checktest.Env()
 	env.Files.Root = t.TempDir()
-	must(t, os.Mkdir(env.Files.Path("/backup"), 0o700))
+	try.Must(t, os.Mkdir(env.Files.Path("/backup"), 0o700))
 	for name, age := range map[string]time.Duration{"old.tgz": 48 * time.Hour, "new.tgz": time.Hour} {
 		path := env.Files.Path("/backup/" + name)
-		must(t, os.WriteFile(path, []byte("12345"), 0o600))
-		must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))
+		try.Must(t, os.WriteFile(path, []byte("12345"), 0o600))
+		try.Must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))
 	}
 	day := fileThresholds{check.Latency{Warning: 24 * time.Hour, Critical: 72 * time.Hour}}
 	for name, c := range map[string]struct {
@@ -182,6 +176,6 @@ func writeProgram(t *testing.T, name, content string) string {
 	path := filepath.Join(t.TempDir(), name)
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
-	must(t, os.WriteFile(path, []byte(content), 0o755))
+	try.Must(t, os.WriteFile(path, []byte(content), 0o755))
 	return path
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestScript(t *testing.T) {
@@ -79,16 +80,16 @@ func TestThresholdsOfValuesThatAreNoNumbers(t *testing.T) {
 // TestChildren has scripts that start other processes. These end with the script, and leave no zombie
 // if the agent is the first process of a container.
 func TestChildren(t *testing.T) {
-	must(t, unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))
-	t.Cleanup(func() { must(t, unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)) })
+	try.Must(t, unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))
+	t.Cleanup(func() { try.Must(t, unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)) })
 	for _, end := range []string{"echo fine", "wait"} {
 		pids := filepath.Join(t.TempDir(), "pids")
 		runItem(t, checktest.Env(), item{Pace: shortPace, Script: &script{Shell: `trap '' TERM; sh -c 'sleep 1000 & echo $! >>` + pids + `; wait' & echo $$ $! >>` + pids + `; while [ $(wc -w <` + pids + `) != 3 ]; do sleep 0.01; done; ` + end}})
 		content, err := os.ReadFile(pids)
-		must(t, err)
+		try.Must(t, err)
 		for pid := range strings.FieldsSeq(string(content)) {
 			n, err := strconv.Atoi(pid)
-			must(t, err)
+			try.Must(t, err)
 			if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n)); err == nil {
 				t.Errorf("%s: left %s", end, stat)
 				_ = unix.Kill(n, unix.SIGKILL)
@@ -101,12 +102,12 @@ func TestScriptsThatAreNotRun(t *testing.T) {
 	ran := filepath.Join(t.TempDir(), "ran")
 	program := func(file, directory os.FileMode) string {
 		path := writeProgram(t, "check", "#!/bin/sh\ntouch "+ran+"\n")
-		must(t, os.Chmod(path, file))
-		must(t, os.Chmod(filepath.Dir(path), directory))
+		try.Must(t, os.Chmod(path, file))
+		try.Must(t, os.Chmod(filepath.Dir(path), directory))
 		return path
 	}
 	link := filepath.Join(t.TempDir(), "link")
-	must(t, os.Symlink(program(0o755, 0o777), link))
+	try.Must(t, os.Symlink(program(0o755, 0o777), link))
 	for path, words := range map[string]string{
 		"/no/such/file":       "no such file or directory",
 		t.TempDir():           "permission denied",

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // The agent runs in a container in which the files of the node are mounted read-only.
@@ -25,14 +26,14 @@ func TestReadOnlyForTheAgent(t *testing.T) {
 	node := newFakeNode(t)
 	node.setMounts("8:1 /data ext4 /dev/sda1")
 	root := node.files().Root
-	must(t, os.Mkdir(filepath.Join(root, "data/agent"), 0o700))
-	must(t, unix.Mount(root, root, "", unix.MS_BIND, ""))
-	defer func() { must(t, unix.Unmount(root, unix.MNT_DETACH)) }()
-	must(t, unix.Mount("", root, "", unix.MS_REMOUNT|unix.MS_BIND|unix.MS_RDONLY, ""))
+	try.Must(t, os.Mkdir(filepath.Join(root, "data/agent"), 0o700))
+	try.Must(t, unix.Mount(root, root, "", unix.MS_BIND, ""))
+	defer func() { try.Must(t, unix.Unmount(root, unix.MNT_DETACH)) }()
+	try.Must(t, unix.Mount("", root, "", unix.MS_REMOUNT|unix.MS_BIND|unix.MS_RDONLY, ""))
 	node.start("/data")(0).Expect("/data", health.Unknown, "/dev/sda1", "cannot be written to by the agent: /data is mounted read-only")
 
 	// The agent's own directory is on the same disk, but mounted separately.
-	must(t, unix.Mount(t.TempDir(), filepath.Join(root, "data/agent"), "", unix.MS_BIND, ""))
+	try.Must(t, unix.Mount(t.TempDir(), filepath.Join(root, "data/agent"), "", unix.MS_BIND, ""))
 	node.start("/data", "/data/agent")(0).Expect("/data", health.OK)
 }
 
@@ -139,7 +140,7 @@ func TestDetection(t *testing.T) {
 	isWritten := map[string]bool{"data/etcd": true, "var/lib/kubelet": false, "data/docker": false}
 	for dir := range isWritten {
 		node.write("root/"+dir+"/member/wal/0.wal", "")
-		must(t, os.Chtimes(filepath.Join(node.root, "root", dir), anHourAgo, anHourAgo))
+		try.Must(t, os.Chtimes(filepath.Join(node.root, "root", dir), anHourAgo, anHourAgo))
 	}
 	node.write("root/var/lib/grapevine/mesh", "")
 	node.link("/data/docker", "root/var/lib/docker") // relative to the node's root
@@ -156,13 +157,13 @@ func TestDetection(t *testing.T) {
 	}
 	for dir, want := range isWritten {
 		info, err := os.Stat(filepath.Join(node.root, "root", dir))
-		must(t, err)
+		try.Must(t, err)
 		if info.ModTime().Equal(anHourAgo) == want {
 			t.Errorf("%s: written to at %v", dir, info.ModTime())
 		}
 	}
 	// SQLite works on a slow SD card.
-	must(t, os.RemoveAll(filepath.Join(node.root, "root")))
+	try.Must(t, os.RemoveAll(filepath.Join(node.root, "root")))
 	node.write("root/var/lib/rancher/k3s/server/db/state.db", "")
 	s.Thresholds.Fsync.Critical = time.Hour
 	checktest.Start(t, s, env).Run(t).Expect("/", health.OK)

@@ -13,14 +13,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // lenientSettings have thresholds that a busy or full test machine does not reach.
 func lenientSettings(paths ...string) *settings {
@@ -66,7 +60,7 @@ func TestSlowAndFailing(t *testing.T) {
 	}
 	disk.Heal()
 	c.Healthy(t)
-	must(t, os.MkdirAll(filepath.Join(disk.Dir, "member/wal"), 0o700)) // etcd starts to use the disk
+	try.Must(t, os.MkdirAll(filepath.Join(disk.Dir, "member/wal"), 0o700)) // etcd starts to use the disk
 	disk.Set(real.DiskFault{FsyncErr: unix.EIO})
 	if v := c.Run(t).Expect(disk.Dir, health.Critical, "holds etcd's data) fails"); v.Findings[0].Fault != fault.EtcdDiskKind.Name {
 		t.Errorf("below etcd: %+v", v.Findings)
@@ -122,11 +116,11 @@ func TestFullAndBroken(t *testing.T) {
 	c := checktest.Start(t, s, env)
 	c.Healthy(t)
 	_, err := disk.Fill()
-	must(t, err)
+	try.Must(t, err)
 	got := c.Run(t)
 	got.Expect(disk.Dir, health.Critical, disk.Dir+" ("+disk.Device+", ext4", "no space left on device", "100 % full: 0 bytes of ")
 	got.Has(0, "disk_available_bytes", disk.Dir, disk.Device)
-	must(t, disk.Break())
+	try.Must(t, disk.Break())
 	updateMounts()
 	c.Run(t).Expect(disk.Dir, health.Critical, "was turned read-only after an error")
 }
@@ -137,7 +131,7 @@ func TestRemountedReadOnly(t *testing.T) {
 	env, updateMounts := envWith(t)
 	c := checktest.Start(t, lenientSettings(disk.Dir), env)
 	c.Run(t).Expect(disk.Dir, health.OK)
-	must(t, disk.ReadOnly())
+	try.Must(t, disk.ReadOnly())
 	updateMounts()
 	c.Run(t).Expect(disk.Dir, health.Critical, "has become read-only")
 	// A check that starts now assumes that it is read-only by design.
@@ -148,12 +142,12 @@ func TestRemountedReadOnly(t *testing.T) {
 func TestLinkInPlaceOfTestFile(t *testing.T) {
 	dir := t.TempDir()
 	precious := filepath.Join(dir, "precious")
-	must(t, os.WriteFile(precious, []byte("data"), 0o600))
-	must(t, os.Link(precious, filepath.Join(dir, ".grapevine-fsync")))
+	try.Must(t, os.WriteFile(precious, []byte("data"), 0o600))
+	try.Must(t, os.Link(precious, filepath.Join(dir, ".grapevine-fsync")))
 	env, _ := envWith(t)
 	checktest.Start(t, lenientSettings(dir), env).Healthy(t)
 	entries, err := os.ReadDir(dir)
-	must(t, err)
+	try.Must(t, err)
 	if content, err := os.ReadFile(precious); err != nil || string(content) != "data" || len(entries) != 1 {
 		t.Errorf("%q, %v; left behind: %v", content, err, entries)
 	}

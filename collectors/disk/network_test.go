@@ -20,6 +20,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/mounts"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // envWith returns this machine with a mount table that has these network file systems and no others:
@@ -28,11 +29,11 @@ func envWith(t *testing.T, points ...string) (env *check.Env, update func(points
 	t.Helper()
 	env = checktest.Env()
 	env.Files.Proc = t.TempDir()
-	must(t, os.Mkdir(filepath.Join(env.Files.Proc, "self"), 0o700))
+	try.Must(t, os.Mkdir(filepath.Join(env.Files.Proc, "self"), 0o700))
 	update = func(points ...string) {
 		t.Helper()
 		table, err := os.ReadFile("/proc/self/mountinfo")
-		must(t, err)
+		try.Must(t, err)
 		var own strings.Builder
 		for content := range strings.Lines(string(table)) {
 			line, ok := mounts.ParseLine(content)
@@ -40,7 +41,7 @@ func envWith(t *testing.T, points ...string) (env *check.Env, update func(points
 				own.WriteString(content)
 			}
 		}
-		must(t, os.WriteFile(filepath.Join(env.Files.Proc, "self/mountinfo"), []byte(own.String()), 0o600))
+		try.Must(t, os.WriteFile(filepath.Join(env.Files.Proc, "self/mountinfo"), []byte(own.String()), 0o600))
 	}
 	update(points...)
 	return env, update
@@ -187,10 +188,10 @@ func TestVolumeHangsForAgentInContainer(t *testing.T) {
 	const volume = "/var/lib/kubelet/pods/1/volumes/kubernetes.io~nfs/data"
 	node := newFakeNode(t)
 	node.setMounts("8:1 / ext4 /dev/sda1", "0:40 "+volume+" nfs4 nas:/export", "0:41 /srv/invisible nfs4 other:/export")
-	must(t, os.Remove(node.files().Path("/srv/invisible")))
+	try.Must(t, os.Remove(node.files().Path("/srv/invisible")))
 	inContainer := node.files().Path(volume)
-	must(t, unix.Mount(disk.Dir, inContainer, "", unix.MS_BIND, ""))
-	defer func() { must(t, unix.Unmount(inContainer, unix.MNT_DETACH)) }()
+	try.Must(t, unix.Mount(disk.Dir, inContainer, "", unix.MS_BIND, ""))
+	defer func() { try.Must(t, unix.Unmount(inContainer, unix.MNT_DETACH)) }()
 
 	s := lenientSettings("/")
 	s.Timeout = 3 * time.Second

@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // fakeNode has the files of a node, /proc and /sys, as far as the check reads them.
@@ -28,15 +29,15 @@ func (n fakeNode) files() nodefiles.Files {
 func (n fakeNode) write(path, content string) {
 	n.t.Helper()
 	path = filepath.Join(n.root, path)
-	must(n.t, os.MkdirAll(filepath.Dir(path), 0o755))
-	must(n.t, os.WriteFile(path, []byte(content), 0o600))
+	try.Must(n.t, os.MkdirAll(filepath.Dir(path), 0o755))
+	try.Must(n.t, os.WriteFile(path, []byte(content), 0o600))
 }
 
 func (n fakeNode) link(target, path string) {
 	n.t.Helper()
 	path = filepath.Join(n.root, path)
-	must(n.t, os.MkdirAll(filepath.Dir(path), 0o755))
-	must(n.t, os.Symlink(target, path))
+	try.Must(n.t, os.MkdirAll(filepath.Dir(path), 0o755))
+	try.Must(n.t, os.Symlink(target, path))
 }
 
 // addDevice adds a disk, such as "sda", or a partition, such as "sda/sda1".
@@ -68,7 +69,7 @@ func (n fakeNode) setMounts(lines ...string) {
 	for i, line := range lines {
 		fields := append(strings.Fields(line), "rw", "rw")
 		fmt.Fprintf(&table, "%d 1 %s / %s %s,relatime - %s %s %s\n", i+20, fields[0], fields[1], fields[4], fields[2], fields[3], fields[5])
-		must(n.t, os.MkdirAll(filepath.Join(n.root, "root", fields[1]), 0o755))
+		try.Must(n.t, os.MkdirAll(filepath.Join(n.root, "root", fields[1]), 0o755))
 	}
 	n.write("proc/1/mountinfo", table.String())
 }

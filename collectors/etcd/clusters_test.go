@@ -13,6 +13,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 const (
@@ -41,7 +42,7 @@ func factsOf(seen checktest.Seen) health.Facts {
 func freeURL(t *testing.T) string {
 	t.Helper()
 	port, err := real.FreePort()
-	must(t, err)
+	try.Must(t, err)
 	return fmt.Sprint("http://127.0.0.1:", port)
 }
 
@@ -61,7 +62,7 @@ func TestTwoMembersOnANode(t *testing.T) {
 	advance(searchEvery)
 	c.Healthy(t).Has(1, "etcd_up", hostOf(events.ClientURL))
 
-	must(t, objects.Kill())
+	try.Must(t, objects.Kill())
 	c.Run(t).Expect(hostOf(objects.ClientURL), health.Critical, "etcd member objects at")
 	for _, checker := range []*checktest.Checker{c, checktest.Start(t, localSettings(), env)} {
 		got := checker.Run(t)
@@ -69,12 +70,12 @@ func TestTwoMembersOnANode(t *testing.T) {
 		got.Expect(hostOf(events.ClientURL), health.OK)
 	}
 
-	must(t, events.Kill())
+	try.Must(t, events.Kill())
 	names := c.Run(t).Expect(hostOf(events.ClientURL), health.Critical, "for events does not respond").Names
 	if names[fault.UnitBlank] != "etcd-events" || names[fault.EtcdctlBlank] != "etcdctl --endpoints="+events.ClientURL || names[fault.EtcdOnLoopbackBlank] != "true" {
 		t.Errorf("the steps get %v", names)
 	}
-	must(t, os.Remove(env.Files.Path(eventsUnit)))
+	try.Must(t, os.Remove(env.Files.Path(eventsUnit)))
 	if got := c.Run(t).Verdicts; len(got) != 1 {
 		t.Errorf("after the service for events was disabled: %+v", got)
 	}
@@ -148,19 +149,19 @@ func TestRivals(t *testing.T) {
 
 func TestLearnerThatStays(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	cluster := real.NeedEtcd(t, real.EtcdOptions{PKI: pki})
 	client := newTestClient(t, cluster, pki)
 	peerURL := freeURL(t)
 	clientURL := freeURL(t)
 	added, err := client.MemberAddAsLearner(t.Context(), []string{peerURL})
-	must(t, err)
+	try.Must(t, err)
 	learner := real.NewProcess(real.Command{Name: "learner", Path: need.Program(t, "etcd"), Args: []string{
 		"--name=new", "--data-dir=" + t.TempDir(), "--listen-client-urls=" + clientURL, "--advertise-client-urls=" + clientURL,
 		"--listen-peer-urls=" + peerURL, "--initial-advertise-peer-urls=" + peerURL,
 		"--initial-cluster-state=existing", "--initial-cluster=etcd-0=" + cluster.Members[0].PeerURL + ",new=" + peerURL,
 	}})
-	must(t, learner.Start())
+	try.Must(t, learner.Start())
 	t.Cleanup(func() { _ = learner.Kill() })
 
 	host := hostOf(clientURL)

@@ -12,14 +12,15 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // The member on this node is found by the files that the usual installers write.
 func TestDetection(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	port, err := real.FreePort()
-	must(t, err)
+	try.Must(t, err)
 	// As in k3s: the client port accepts only gRPC.
 	cluster := real.NeedEtcd(t, real.EtcdOptions{PKI: pki, ExtraArgs: []string{"--listen-client-http-urls=https://127.0.0.1:" + strconv.Itoa(port)}})
 	clientURL := cluster.Members[0].ClientURL
@@ -100,9 +101,9 @@ func TestRemovedMember(t *testing.T) {
 	const data = "/var/lib/etcd/member/wal/0.wal"
 	env := checktest.Node(t, map[string]string{manifest: "", data: ""})
 	checker := checktest.Start(t, Check.Settings(), env)
-	must(t, os.Remove(env.Files.Path(manifest)))
+	try.Must(t, os.Remove(env.Files.Path(manifest)))
 	checker.Run(t).Expect("127.0.0.1:2379", health.Unknown, "cannot be checked") // it has no certificates
-	must(t, os.RemoveAll(env.Files.Path("/var/lib/etcd/member")))
+	try.Must(t, os.RemoveAll(env.Files.Path("/var/lib/etcd/member")))
 	if got := checker.Run(t); len(got.Verdicts) > 0 {
 		t.Errorf("%+v", got.Verdicts)
 	}
@@ -111,12 +112,12 @@ func TestRemovedMember(t *testing.T) {
 func copyFile(t *testing.T, from, to string) {
 	t.Helper()
 	content, err := os.ReadFile(from)
-	must(t, err)
+	try.Must(t, err)
 	writeFile(t, to, content)
 }
 
 func writeFile(t *testing.T, path string, content []byte) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-	must(t, os.WriteFile(path, content, 0o600))
+	try.Must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	try.Must(t, os.WriteFile(path, content, 0o600))
 }

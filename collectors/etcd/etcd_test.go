@@ -18,16 +18,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // patientSettings returns settings for a cluster, with limits that a busy test machine does not reach.
 // Without TLS, pki is nil.
@@ -53,9 +47,9 @@ func patientSettings(cluster *real.Etcd, pki *real.PKI) *settings {
 func newTestClient(t *testing.T, cluster *real.Etcd, pki *real.PKI) *clientv3.Client {
 	t.Helper()
 	conf, err := probe.TLSFiles{CA: pki.CAFile(), Cert: cluster.ClientCert.CertFile, Key: cluster.ClientCert.KeyFile}.Config()
-	must(t, err)
+	try.Must(t, err)
 	client, err := clientv3.New(clientv3.Config{Endpoints: cluster.Endpoints(), TLS: conf, Logger: zap.NewNop(), DialTimeout: 10 * time.Second})
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(func() { _ = client.Close() })
 	return client
 }
@@ -76,7 +70,7 @@ func hostOf(url string) string {
 
 func TestCluster(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	cluster := real.NeedEtcd(t, real.EtcdOptions{Members: 3, PKI: pki})
 	t.Run("healthy", func(t *testing.T) { testHealthy(t, cluster, pki) })
 	t.Run("wrong settings", func(t *testing.T) { testWrongSettings(t, cluster, pki) })
@@ -126,9 +120,9 @@ func testHealthy(t *testing.T, cluster *real.Etcd, pki *real.PKI) {
 // testWrongSettings checks one endpoint, with one mistake in the settings at a time.
 func testWrongSettings(t *testing.T, cluster *real.Etcd, pki *real.PKI) {
 	otherPKI, err := real.NewPKI(t.TempDir(), "other-ca")
-	must(t, err)
+	try.Must(t, err)
 	otherCert, err := otherPKI.Issue("stranger", real.CertOptions{Client: true})
-	must(t, err)
+	try.Must(t, err)
 	member := cluster.Members[0]
 	for _, test := range []struct {
 		name   string
@@ -191,8 +185,8 @@ func testLeaderHangs(t *testing.T, cluster *real.Etcd, c *checktest.Checker) {
 		v, _ := c.Run(t).Value("is_leader", host)
 		return v == 1
 	})
-	must(t, cluster.Members[leader].Pause())
-	defer func() { must(t, cluster.Members[leader].Resume()) }()
+	try.Must(t, cluster.Members[leader].Pause())
+	defer func() { try.Must(t, cluster.Members[leader].Resume()) }()
 	got := c.Until(t, "the others have a new leader", func(s checktest.Seen) bool {
 		for i, host := range hosts {
 			changes, _ := s.Value("recent_leader_changes", host)
@@ -204,14 +198,14 @@ func testLeaderHangs(t *testing.T, cluster *real.Etcd, c *checktest.Checker) {
 	})
 	about := "etcd member " + cluster.Members[leader].Name + " at " + hosts[leader]
 	t.Log(got.Expect(hosts[leader], health.Critical, about+" does not respond: no answer within").Reason)
-	must(t, cluster.Members[leader].Resume())
+	try.Must(t, cluster.Members[leader].Resume())
 	c.Healthy(t)
 }
 
 func testQuorumLost(t *testing.T, cluster *real.Etcd, c *checktest.Checker) {
 	hosts := hosts(cluster)
-	must(t, cluster.Members[1].Kill())
-	must(t, cluster.Members[2].Kill())
+	try.Must(t, cluster.Members[1].Kill())
+	try.Must(t, cluster.Members[2].Kill())
 	got := c.Await(t, hosts[0], health.Critical, "has no leader: writes and consistent reads fail")
 	v := got.Verdict(hosts[0])
 	if f := v.Findings[0]; len(f.Blamed) != 1 || f.Short() != "has no leader" || f.Fault != fault.EtcdQuorumKind.Name {
@@ -234,31 +228,31 @@ func testQuorumLost(t *testing.T, cluster *real.Etcd, c *checktest.Checker) {
 
 func TestRenewedClientCertificate(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	cluster := real.NeedEtcd(t, real.EtcdOptions{PKI: pki})
 	host := hosts(cluster)[0]
 	c := checktest.Start(t, patientSettings(cluster, pki), checktest.Env())
 	now := time.Now()
 	c.Now = func() time.Time { return now }
 	c.Run(t).Expect(host, health.OK)
-	must(t, os.Remove(cluster.ClientCert.KeyFile))
+	try.Must(t, os.Remove(cluster.ClientCert.KeyFile))
 	c.Run(t).Expect(host, health.OK) // the connection is still open
 	now = now.Add(reconnectEvery)
 	c.Run(t).Expect(host, health.Unknown, "cannot be checked: client certificate")
 	_, err = pki.Issue("etcd-client", real.CertOptions{Client: true})
-	must(t, err)
+	try.Must(t, err)
 	c.Run(t).Expect(host, health.OK)
 }
 
 func TestMemberThatNeverStarts(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	cluster := real.NeedEtcd(t, real.EtcdOptions{PKI: pki})
 	c := checktest.Start(t, patientSettings(cluster, pki), checktest.Env())
 	now := time.Now()
 	c.Now = func() time.Time { return now }
 	_, err = newTestClient(t, cluster, pki).MemberAddAsLearner(t.Context(), []string{"http://127.0.0.1:1"})
-	must(t, err)
+	try.Must(t, err)
 	c.Run(t).Expect("members", health.OK)
 	now = now.Add(startupAllowance)
 	got := c.Run(t)
@@ -268,18 +262,18 @@ func TestMemberThatNeverStarts(t *testing.T) {
 
 func TestAlarm(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	cluster := real.NeedEtcd(t, real.EtcdOptions{PKI: pki})
 	host := hosts(cluster)[0]
 	maintenance := etcdserverpb.NewMaintenanceClient(newTestClient(t, cluster, pki).ActiveConnection())
 	status, err := maintenance.Status(t.Context(), &etcdserverpb.StatusRequest{})
-	must(t, err)
+	try.Must(t, err)
 	_, err = maintenance.Alarm(t.Context(), &etcdserverpb.AlarmRequest{
 		Action:   etcdserverpb.AlarmRequest_ACTIVATE,
 		MemberID: status.GetHeader().GetMemberId(),
 		Alarm:    etcdserverpb.AlarmType_NOSPACE,
 	})
-	must(t, err)
+	try.Must(t, err)
 	got := checktest.Start(t, patientSettings(cluster, pki), checktest.Env()).Run(t)
 	got.Expect(host, health.Critical, "has the alarm NOSPACE: of member etcd-0, the cluster rejects writes")
 	got.Has(1, "alarm_active", host, "etcd-0", "NOSPACE")
@@ -288,17 +282,17 @@ func TestAlarm(t *testing.T) {
 // A member that requires users rejects the read, which shows that it works.
 func TestAuthenticationEnabled(t *testing.T) {
 	pki, err := real.NewPKI(t.TempDir(), "etcd-ca")
-	must(t, err)
+	try.Must(t, err)
 	cluster := real.NeedEtcd(t, real.EtcdOptions{PKI: pki})
 	client := newTestClient(t, cluster, pki)
 	_, err = client.UserAdd(t.Context(), "root", "secret")
-	must(t, err)
+	try.Must(t, err)
 	_, err = client.UserGrantRole(t.Context(), "root", "root")
-	must(t, err)
+	try.Must(t, err)
 	status, err := client.Status(t.Context(), cluster.Members[0].ClientURL)
-	must(t, err)
+	try.Must(t, err)
 	_, err = client.AuthEnable(t.Context())
-	must(t, err)
+	try.Must(t, err)
 	host := hosts(cluster)[0]
 	c := checktest.Start(t, patientSettings(cluster, pki), checktest.Env())
 	got := c.Run(t)
@@ -309,11 +303,11 @@ func TestAuthenticationEnabled(t *testing.T) {
 
 	asRoot := *cluster
 	asRoot.ClientCert, err = pki.Issue("root", real.CertOptions{Client: true})
-	must(t, err)
+	try.Must(t, err)
 	maintenance := etcdserverpb.NewMaintenanceClient(newTestClient(t, &asRoot, pki).ActiveConnection())
 	setAlarm := func(action etcdserverpb.AlarmRequest_AlarmAction) {
 		_, err := maintenance.Alarm(t.Context(), &etcdserverpb.AlarmRequest{Action: action, MemberID: status.Header.GetMemberId(), Alarm: etcdserverpb.AlarmType_NOSPACE})
-		must(t, err)
+		try.Must(t, err)
 	}
 	setAlarm(etcdserverpb.AlarmRequest_ACTIVATE)
 	c.Run(t).Expect(host, health.Critical, "has the alarm NOSPACE", "rejects writes")

@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // A member that is being defragmented responds only to requests for its metrics.
@@ -95,7 +96,7 @@ func TestDiskLatencyAndElections(t *testing.T) {
 		leaderChanges += step.leaderChanges
 		var err error
 		m.exported, err = parseMetrics(probe.Answer{Code: http.StatusOK, Body: []byte(metricsText(fastFsyncs, slowFsyncs, leaderChanges))})
-		must(t, err)
+		try.Must(t, err)
 		checker := checktest.Of(func(_ context.Context, r *check.Report) error {
 			subject := r.About("m", "member")
 			c.judgeDisk(r, subject, m)

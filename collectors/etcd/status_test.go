@@ -20,6 +20,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // fakeMember responds to requests for its status, and requires a user for all others.
@@ -44,7 +45,7 @@ func (f *fakeMember) Range(context.Context, *etcdserverpb.RangeRequest) (*etcdse
 // start returns the address of the member, and settings with which it is checked.
 func (f *fakeMember) start(t *testing.T) (string, *settings) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	try.Must(t, err)
 	server := grpc.NewServer()
 	etcdserverpb.RegisterMaintenanceServer(server, f)
 	etcdserverpb.RegisterKVServer(server, f)
@@ -121,7 +122,7 @@ func TestPeerThatWasNeverReached(t *testing.T) {
 func TestTimeoutAfterSlowHandshake(t *testing.T) {
 	host, _ := new(fakeMember).start(t)
 	m, err := newMember("http://"+host, "", probe.TLSFiles{})
-	must(t, err)
+	try.Must(t, err)
 	m.prepare()
 	m.connect(t.Context())
 	t.Cleanup(m.close)

@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/netsim"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { checktest.Main(m, Check) }
@@ -20,13 +21,6 @@ func quickSettings() *settings {
 	s := Check.Settings().(*settings)
 	s.AnswerTimeout = 200 * time.Millisecond
 	return s
-}
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestBetweenHosts(t *testing.T) {
@@ -60,9 +54,9 @@ func TestBetweenHosts(t *testing.T) {
 	expect(health.OK, 1500, 1500, 1450)
 
 	// A node with jumbo frames, and a router that tells TCP to send smaller segments.
-	must(t, n1.IP("link", "set", "eth0", "mtu", "9000"))
+	try.Must(t, n1.IP("link", "set", "eth0", "mtu", "9000"))
 	expect(health.OK, 1500, 1500, 1450)
-	must(t, n1.IP("link", "set", "eth0", "mtu", "1500"),
+	try.Must(t, n1.IP("link", "set", "eth0", "mtu", "1500"),
 		n1.IP("route", "add", n2.Addr.String(), "dev", "eth0", "advmss", "1360"),
 		n2.IP("route", "add", n1.Addr.String(), "dev", "eth0", "advmss", "1360"))
 	h.Link(1, 2, netsim.Link{MTU: 1450})
@@ -93,7 +87,7 @@ func TestThroughARouter(t *testing.T) {
 	h := netsim.NeedHosts(t, netsim.HostsOptions{Count: 3})
 	n1, n2, n3 := h.Host(1), h.Host(2), h.Host(3)
 	checktest.Respond(t, n3)
-	must(t, n2.Do(func() (err error) {
+	try.Must(t, n2.Do(func() (err error) {
 		for name, value := range map[string]string{
 			"ipv4/ip_forward": "1", "ipv6/conf/all/forwarding": "1", "ipv4/conf/all/send_redirects": "0", "ipv4/conf/eth0/send_redirects": "0",
 		} {
@@ -101,7 +95,7 @@ func TestThroughARouter(t *testing.T) {
 		}
 		return err
 	}))
-	must(t, n1.IP("route", "add", n3.Addr.String(), "via", n2.Addr.String()),
+	try.Must(t, n1.IP("route", "add", n3.Addr.String(), "via", n2.Addr.String()),
 		n1.IP("route", "add", n3.Addr6.String(), "via", n2.Addr6.String()),
 		n2.IP("link", "set", "eth0", "mtu", "1400"))
 	c := checktest.On(t, quickSettings(), n1, n3)
@@ -116,13 +110,13 @@ func TestThroughARouter(t *testing.T) {
 	}
 	expect(health.OK) // the router reports its MTU
 
-	must(t, n1.IP("route", "flush", "cache"), n1.IP("-6", "route", "flush", "cache"))
+	try.Must(t, n1.IP("route", "flush", "cache"), n1.IP("-6", "route", "flush", "cache"))
 	h.Link(2, 1, netsim.Link{Drop: reportsLargePacket})
 	expect(health.Critical, "1400 bytes pass to 10.77.0.3, 1500 bytes are lost on the way there, and no router reports it")
 	h.Heal()
 
 	// A smaller MTU of the peer itself does no harm.
-	must(t, n1.IP("route", "del", n3.Addr.String()),
+	try.Must(t, n1.IP("route", "del", n3.Addr.String()),
 		n1.IP("route", "del", n3.Addr6.String()),
 		n3.IP("link", "set", "eth0", "mtu", "1400"))
 	c.Await(t, "n3", health.OK)

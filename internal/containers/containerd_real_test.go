@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestRealContainerd has containerd run containers whose program ends as its arguments say.
@@ -21,9 +22,9 @@ func TestRealContainerd(t *testing.T) {
 	_, err := runtime.Image(t.Context(), DefaultImage, nil)
 	expectError(t, err, "| ctr -a "+daemon.Socket)
 
-	must(t, daemon.Import(t.Context(), writeImage(t)))
+	try.Must(t, daemon.Import(t.Context(), writeImage(t)))
 	image, err := runtime.Image(t.Context(), DefaultImage, nil)
-	must(t, err)
+	try.Must(t, err)
 	testContainers(t, runtime, image)
 	testRemovedSandbox(t, runtime.(*cri), image)
 	testRemovalAtOnce(t, runtime, image)
@@ -33,14 +34,14 @@ func TestRealContainerd(t *testing.T) {
 func writeImage(t *testing.T) string {
 	t.Helper()
 	program, err := real.StaticProgram(t.Context())
-	must(t, err)
+	try.Must(t, err)
 	dir := t.TempDir()
 	image := Image{Names: []string{DefaultImage}, Binary: filepath.Join(dir, "grapevine")}
-	must(t, os.WriteFile(image.Binary, program, 0o755))
+	try.Must(t, os.WriteFile(image.Binary, program, 0o755))
 	archive, err := os.Create(filepath.Join(dir, "image.tar"))
-	must(t, err)
-	must(t, image.Write(archive))
-	must(t, archive.Close())
+	try.Must(t, err)
+	try.Must(t, image.Write(archive))
+	try.Must(t, archive.Close())
 	return archive.Name()
 }
 
@@ -56,10 +57,10 @@ func testContainers(t *testing.T, runtime Runtime, image string) {
 			Command: []string{"/grapevine", "exit", exitCode},
 			Network: "test",
 		})
-		must(t, err)
+		try.Must(t, err)
 		expectError(t, runtime.Wait(ctx, container), wantErr)
 		_, err = runtime.Logs(ctx, container)
-		must(t, err)
+		try.Must(t, err)
 	}
 	expectRemoved := func(owner string, want int) {
 		t.Helper()
@@ -77,22 +78,22 @@ func testContainers(t *testing.T, runtime Runtime, image string) {
 func testRemovedSandbox(t *testing.T, runtime *cri, image string) {
 	t.Helper()
 	container, err := runtime.Start(t.Context(), Spec{Owner: Owner{Name: "log"}, Name: "test", Image: image, Command: []string{"/grapevine"}})
-	must(t, err)
+	try.Must(t, err)
 
 	// If the container had no log, a kubelet would remove much more.
 	response, err := runtime.api.ContainerStatus(t.Context(), &criv1.ContainerStatusRequest{ContainerId: container.id})
-	must(t, err)
+	try.Must(t, err)
 	if want := runtime.logPath("test.log"); response.GetStatus().GetLogPath() != want {
 		t.Errorf("its log is %q, want %s", response.GetStatus().GetLogPath(), want)
 	}
 
 	_, err = runtime.api.StopPodSandbox(t.Context(), &criv1.StopPodSandboxRequest{PodSandboxId: container.sandbox})
-	must(t, err)
+	try.Must(t, err)
 	if err := runtime.Wait(t.Context(), container); !errors.Is(err, ErrInterrupted) {
 		t.Errorf("removed by someone else: %v", err)
 	}
 	_, err = runtime.Remove(t.Context(), "")
-	must(t, err)
+	try.Must(t, err)
 }
 
 // testRemovalAtOnce removes a sandbox several times at the same moment, as happens when a kubelet finds it.
@@ -100,8 +101,8 @@ func testRemovalAtOnce(t *testing.T, runtime Runtime, image string) {
 	t.Helper()
 	owner := Owner{Name: "a", Until: time.Now().Add(time.Hour)}
 	container, err := runtime.Start(t.Context(), Spec{Owner: owner, Name: "test", Image: image, Command: []string{"/grapevine", "exit", "0"}})
-	must(t, err)
-	must(t, runtime.Wait(t.Context(), container))
+	try.Must(t, err)
+	try.Must(t, runtime.Wait(t.Context(), container))
 	var removing sync.WaitGroup
 	for range 8 {
 		removing.Go(func() {

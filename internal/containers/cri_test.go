@@ -17,6 +17,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // fakeCRI is a runtime that runs nothing. Its containers end at once.
@@ -145,7 +146,7 @@ func TestCRIStatus(t *testing.T) {
 		{Type: "ContainerdHasNoDeprecationWarnings"},
 	}})
 	got, err := runtime.Status(t.Context())
-	must(t, err)
+	try.Must(t, err)
 	want := []Condition{
 		{Type: "RuntimeReady", Met: true},
 		{Type: "NetworkReady", Reason: "NetworkPluginNotReady: cni plugin not initialized"},
@@ -207,7 +208,7 @@ func TestCRIStart(t *testing.T) {
 		Network: "shared",
 	}
 	container, err := runtime.Start(t.Context(), spec)
-	must(t, err)
+	try.Must(t, err)
 	if container.Addr.String() != "10.0.0.7" {
 		t.Errorf("its address is %v", container.Addr)
 	}
@@ -229,7 +230,7 @@ func TestCRIStart(t *testing.T) {
 
 	spec.Network = ""
 	_, err = runtime.Start(t.Context(), spec)
-	must(t, err)
+	try.Must(t, err)
 	network = fake.createdSandbox.GetLinux().GetSecurityContext().GetNamespaceOptions().GetNetwork()
 	if network != criv1.NamespaceMode_NODE {
 		t.Errorf("without a network it has %v", network)
@@ -252,7 +253,7 @@ func TestCgroupParent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			runtime, _ := startFakeCRI(t, c.fake)
 			_, err := runtime.Start(t.Context(), Spec{Command: []string{"/grapevine"}})
-			must(t, err)
+			try.Must(t, err)
 			if got := c.fake.createdSandbox.GetLinux().GetCgroupParent(); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
@@ -308,9 +309,9 @@ func TestCRIRemove(t *testing.T) {
 	fake := &fakeCRI{sandboxes: sandboxes}
 	runtime, files := startFakeCRI(t, fake)
 	log := files.Path("/run/mine.log")
-	must(t, os.WriteFile(log, nil, 0o600))
+	try.Must(t, os.WriteFile(log, nil, 0o600))
 	removed, err := runtime.Remove(t.Context(), "a")
-	must(t, err)
+	try.Must(t, err)
 	if !slices.Equal(removed, []string{"sandbox mine", "sandbox killed"}) || !slices.Equal(fake.removed, []string{"mine", "killed"}) {
 		t.Errorf("removed %q, the runtime %q", removed, fake.removed)
 	}
@@ -336,9 +337,9 @@ func TestCRILogs(t *testing.T) {
 		"broken":      {"nonsense\n", ""},
 	} {
 		runtime, files := startFakeCRI(t, &fakeCRI{})
-		must(t, os.WriteFile(files.Path("/run/test.log"), []byte(c.content), 0o600))
+		try.Must(t, os.WriteFile(files.Path("/run/test.log"), []byte(c.content), 0o600))
 		container, err := runtime.Start(t.Context(), Spec{Name: "test", Command: []string{"/grapevine"}})
-		must(t, err)
+		try.Must(t, err)
 		got, err := runtime.Logs(t.Context(), container)
 		if err != nil || got != c.want {
 			t.Errorf("%s: %q, %v", name, got, err)
@@ -363,8 +364,8 @@ func TestCgroupDriverOfKubelet(t *testing.T) {
 		"system.slice": {cgroupDriver: new(criv1.CgroupDriver_SYSTEMD)},
 	} {
 		runtime, files := startFakeCRI(t, fake)
-		must(t, os.MkdirAll(files.Path("/var/lib/kubelet"), 0o700))
-		must(t, os.WriteFile(files.Path("/var/lib/kubelet/config.yaml"), []byte("cgroupDriver: cgroupfs"), 0o600))
+		try.Must(t, os.MkdirAll(files.Path("/var/lib/kubelet"), 0o700))
+		try.Must(t, os.WriteFile(files.Path("/var/lib/kubelet/config.yaml"), []byte("cgroupDriver: cgroupfs"), 0o600))
 		if got := runtime.(*cri).findCgroupParent(t.Context()); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}

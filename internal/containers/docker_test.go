@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // fakeDocker is a Docker daemon that answers each request with a fixed response.
@@ -71,7 +72,7 @@ func startFakeDocker(t *testing.T, responses map[string]string) (Runtime, *fakeD
 func TestDockerStatus(t *testing.T) {
 	docker, _ := startFakeDocker(t, map[string]string{"GET /info": "{}"})
 	_, err := docker.Status(t.Context())
-	must(t, err)
+	try.Must(t, err)
 
 	docker, _ = startFakeDocker(t, nil)
 	_, err = docker.Status(t.Context())
@@ -129,7 +130,7 @@ func TestDockerStart(t *testing.T) {
 	docker, fake := startFakeDocker(t, responses)
 	spec := Spec{Owner: Owner{Name: "run-1"}, Name: "server", Image: "grapevine", Command: []string{"/grapevine", "smoke-pod"}, Network: "shared"}
 	container, err := docker.Start(t.Context(), spec)
-	must(t, err)
+	try.Must(t, err)
 	if container.Addr.String() != "172.18.0.2" {
 		t.Errorf("its address is %v", container.Addr)
 	}
@@ -143,7 +144,7 @@ func TestDockerStart(t *testing.T) {
 		Labels     map[string]string
 		HostConfig struct{ NetworkMode string }
 	}
-	must(t, json.Unmarshal(fake.created, &created))
+	try.Must(t, json.Unmarshal(fake.created, &created))
 	if !slices.Equal(created.Entrypoint, []string{"/grapevine"}) || !slices.Equal(created.Cmd, []string{"smoke-pod"}) ||
 		created.User != "65534" || created.Labels[ownerLabel] != "run-1" || created.HostConfig.NetworkMode != "shared" {
 		t.Errorf("%+v", created)
@@ -153,7 +154,7 @@ func TestDockerStart(t *testing.T) {
 	docker, fake = startFakeDocker(t, responses)
 	spec.Network = ""
 	_, err = docker.Start(t.Context(), spec)
-	must(t, err)
+	try.Must(t, err)
 	if slices.Contains(fake.requests, "POST /networks/create") || !bytes.Contains(fake.created, []byte(`"NetworkMode":"none"`)) {
 		t.Errorf("%q, %s", fake.requests, fake.created)
 	}
@@ -190,7 +191,7 @@ func TestDockerLogs(t *testing.T) {
 	// Docker puts a header before each part: the stream, three zeros and the length.
 	var log bytes.Buffer
 	for stream, text := range []string{"", "to stdout\n", "to stderr\n"} {
-		must(t, binary.Write(&log, binary.BigEndian, [2]uint32{uint32(stream) << 24, uint32(len(text))}))
+		try.Must(t, binary.Write(&log, binary.BigEndian, [2]uint32{uint32(stream) << 24, uint32(len(text))}))
 		log.WriteString(text)
 	}
 	docker, _ := startFakeDocker(t, map[string]string{"GET /containers/c1/logs": log.String()})
@@ -205,7 +206,7 @@ func TestDockerLogs(t *testing.T) {
 func TestDockerRemove(t *testing.T) {
 	encodeLabels := func(o Owner) string {
 		encoded, err := json.Marshal(o.labels())
-		must(t, err)
+		try.Must(t, err)
 		return string(encoded)
 	}
 	mine := encodeLabels(Owner{Name: "a", Until: time.Now().Add(time.Hour)})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestFind(t *testing.T) {
@@ -56,11 +57,11 @@ func TestFind(t *testing.T) {
 			for _, path := range c.staleSockets {
 				listener := listen(t, files, path)
 				listener.SetUnlinkOnClose(false)
-				must(t, listener.Close())
+				try.Must(t, listener.Close())
 			}
 			for path, content := range c.files {
-				must(t, os.MkdirAll(filepath.Dir(files.Path(path)), 0o700))
-				must(t, os.WriteFile(files.Path(path), []byte(content), 0o600))
+				try.Must(t, os.MkdirAll(filepath.Dir(files.Path(path)), 0o700))
+				try.Must(t, os.WriteFile(files.Path(path), []byte(content), 0o600))
 			}
 			expectRuntime(t, Docker, files, c.wantDocker)
 			expectRuntime(t, CRI, files, c.wantCRI)

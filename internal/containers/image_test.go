@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // writeProgram writes an executable file that cannot run, but has everything that an image needs. It
@@ -36,12 +38,12 @@ func writeProgram(t *testing.T, machine elf.Machine, segments ...elf.ProgType) s
 		Phnum:     uint16(len(segments)),
 	}
 	var b bytes.Buffer
-	must(t, binary.Write(&b, binary.LittleEndian, header))
+	try.Must(t, binary.Write(&b, binary.LittleEndian, header))
 	for _, segment := range segments {
-		must(t, binary.Write(&b, binary.LittleEndian, elf.Prog64{Type: uint32(segment)}))
+		try.Must(t, binary.Write(&b, binary.LittleEndian, elf.Prog64{Type: uint32(segment)}))
 	}
 	path := filepath.Join(t.TempDir(), "grapevine")
-	must(t, os.WriteFile(path, b.Bytes(), 0o700))
+	try.Must(t, os.WriteFile(path, b.Bytes(), 0o700))
 	return path
 }
 
@@ -69,8 +71,8 @@ func TestWriteImage(t *testing.T) {
 		Owner:  &Owner{Name: "run-1"},
 	}
 	var archive, again bytes.Buffer
-	must(t, image.Write(&archive))
-	must(t, image.Write(&again))
+	try.Must(t, image.Write(&archive))
+	try.Must(t, image.Write(&again))
 	if !bytes.Equal(archive.Bytes(), again.Bytes()) {
 		t.Error("the same binary has given another image")
 	}
@@ -81,7 +83,7 @@ func TestWriteImage(t *testing.T) {
 		RepoTags []string
 		Layers   []string
 	}
-	must(t, json.Unmarshal(files["manifest.json"], &manifest))
+	try.Must(t, json.Unmarshal(files["manifest.json"], &manifest))
 	if len(manifest) != 1 || !slices.Equal(manifest[0].RepoTags, image.Names) || len(manifest[0].Layers) != 1 {
 		t.Fatalf("%+v", manifest)
 	}
@@ -95,14 +97,14 @@ func TestWriteImage(t *testing.T) {
 			DiffIDs []string `json:"diff_ids"`
 		}
 	}
-	must(t, json.Unmarshal(files[manifest[0].Config], &config))
+	try.Must(t, json.Unmarshal(files[manifest[0].Config], &config))
 	layer := files[manifest[0].Layers[0]]
 	digest := fmt.Sprintf("sha256:%x", sha256.Sum256(layer))
 	if config.Architecture != "arm64" || config.Config.Labels[ownerLabel] != "run-1" || !slices.Equal(config.RootFS.DiffIDs, []string{digest}) {
 		t.Errorf("%+v, the digest of the layer is %s", config, digest)
 	}
 	program, err := os.ReadFile(image.Binary)
-	must(t, err)
+	try.Must(t, err)
 	inLayer := readTar(t, layer)[strings.TrimPrefix(config.Config.Entrypoint[0], "/")]
 	if !bytes.Equal(inLayer, program) {
 		t.Errorf("the layer has %d bytes of the program, want %d", len(inLayer), len(program))
@@ -118,8 +120,8 @@ func readTar(t *testing.T, archive []byte) map[string][]byte {
 		if errors.Is(err, io.EOF) {
 			return files
 		}
-		must(t, err)
+		try.Must(t, err)
 		files[header.Name], err = io.ReadAll(reader)
-		must(t, err)
+		try.Must(t, err)
 	}
 }

@@ -11,23 +11,17 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // tempNode returns a node without files. Its root directory has a short path, because the path of a
 // Unix socket has 107 bytes at most.
 func tempNode(t *testing.T) nodefiles.Files {
 	t.Helper()
 	root, err := os.MkdirTemp("", "s") //nolint:usetesting // t.TempDir has longer paths
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(root) })
 	return nodefiles.Files{Root: root}
 }
@@ -35,9 +29,9 @@ func tempNode(t *testing.T) nodefiles.Files {
 // listen creates a socket of a node.
 func listen(t *testing.T, files nodefiles.Files, path string) *net.UnixListener {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(files.Path(path)), 0o700))
+	try.Must(t, os.MkdirAll(filepath.Dir(files.Path(path)), 0o700))
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: files.Path(path)})
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(func() { _ = listener.Close() })
 	return listener
 }
@@ -45,7 +39,7 @@ func listen(t *testing.T, files nodefiles.Files, path string) *net.UnixListener 
 func findRuntime(t *testing.T, kind string, files nodefiles.Files, path string) Runtime {
 	t.Helper()
 	found, err := Find(kind, files, path)
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(func() { _ = found.Close() })
 	return found
 }

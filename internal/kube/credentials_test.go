@@ -17,6 +17,7 @@ import (
 	"github.com/go-kit/log"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // formatKubeconfig returns a kubeconfig for a server. user has the fields of its user.
@@ -182,7 +183,7 @@ func TestRenewedCertificate(t *testing.T) {
 		writeFile(t, kubeconfig, formatKubeconfig(api.URL, "client-certificate: "+file+", client-key: "+file))
 		writeCertificates(t, root, node)
 		writeFile(t, kubeconfig, formatKubeconfig(api.URL, "client-certificate: "+link+", client-key: "+link))
-		must(t, os.Symlink(file, filepath.Join(root, link)))
+		try.Must(t, os.Symlink(file, filepath.Join(root, link)))
 	}
 	linkCertificate("worker-1")
 	client := openClient(t, "", nodefiles.Files{Root: root})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestHealth(t *testing.T) {
@@ -92,7 +93,7 @@ func TestBrokenServers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			listener, err := net.Listen("tcp", "127.0.0.1:0")
-			must(t, err)
+			try.Must(t, err)
 			var serving sync.WaitGroup
 			serving.Go(func() { server.serve(listener) })
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // nodeInfo is what the agent learns about Kubernetes from the files of a node.
@@ -72,7 +73,7 @@ func TestLayouts(t *testing.T) {
 		t.Run(layout, func(t *testing.T) {
 			hideUserCredentials(t)
 			files := nodefiles.Files{Root: t.TempDir()}
-			must(t, os.CopyFS(files.Root, os.DirFS("../nodefiles/testdata/"+layout)))
+			try.Must(t, os.CopyFS(files.Root, os.DirFS("../nodefiles/testdata/"+layout)))
 			writeCertificates(t, files.Root, "worker-1")
 			if err := files.HasKubelet(); err != nil {
 				t.Error(err)
@@ -118,11 +119,11 @@ var certificatePath = regexp.MustCompile(`client-(?:certificate|key): ([^,}]+)`)
 func writeCertificates(t *testing.T, root, node string) {
 	t.Helper()
 	authority, err := real.NewPKI(t.TempDir(), "CA")
-	must(t, err)
+	try.Must(t, err)
 	certificate, err := authority.Issue("system:node:"+node, real.CertOptions{})
-	must(t, err)
+	try.Must(t, err)
 	pem := readFile(t, certificate.CertFile) + readFile(t, certificate.KeyFile)
-	must(t, filepath.WalkDir(root, func(path string, entry os.DirEntry, err error) error {
+	try.Must(t, filepath.WalkDir(root, func(path string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestLease has an API server that fails for some time, and a holder whose clock is wrong.
@@ -28,7 +29,7 @@ func TestLease(t *testing.T) {
 	readLease := func() LeaseState {
 		t.Helper()
 		state, err := lease.Read(t.Context())
-		must(t, err)
+		try.Must(t, err)
 		return state
 	}
 	failOnce := func() {
@@ -115,7 +116,7 @@ func TestHold(t *testing.T) {
 			writeFile(t, kubeconfig, formatKubeconfig(api.URL, "token: me"))
 			lease := openClient(t, kubeconfig, nodefiles.Default()).Lease("smoke", "runs")
 			state, err := lease.Hold(t.Context(), "me", c.duration)
-			must(t, err)
+			try.Must(t, err)
 			write := ""
 			if len(c.api.writes) > 0 {
 				write = c.api.writes[0]

@@ -9,29 +9,23 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func readFile(t *testing.T, path string) string {
 	t.Helper()
 	content, err := os.ReadFile(path)
-	must(t, err)
+	try.Must(t, err)
 	return string(content)
 }
 
 // writeFile also creates the directory.
 func writeFile(t *testing.T, path, content string) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-	must(t, os.WriteFile(path, []byte(content), 0o600))
+	try.Must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	try.Must(t, os.WriteFile(path, []byte(content), 0o600))
 }
 
 // hideUserCredentials hides the credentials of the user who runs the test.
@@ -44,7 +38,7 @@ func hideUserCredentials(t *testing.T) {
 func openClient(t *testing.T, kubeconfig string, files nodefiles.Files) *Client {
 	t.Helper()
 	client, err := Open(kubeconfig, files, log.NewNopLogger())
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(client.Close)
 	return client
 }

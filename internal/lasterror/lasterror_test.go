@@ -15,6 +15,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/journal"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // recorded has the end of the line that is expected for each file of testdata, which a misconfigured or stopped program wrote.
@@ -34,16 +35,9 @@ var recorded = map[string]string{
 
 const schedulerLogs = podLogs + "/kube-system_kube-scheduler-cp-1_0a/kube-scheduler/"
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func load(t testing.TB, path string) string {
 	content, err := os.ReadFile(path)
-	must(t, err)
+	try.Must(t, err)
 	return string(content)
 }
 
@@ -51,9 +45,9 @@ func newNode(t *testing.T, contents map[string]string) nodefiles.Files {
 	files := nodefiles.Files{Root: t.TempDir(), Proc: t.TempDir()}
 	now := time.Now()
 	for path, content := range contents {
-		must(t, os.MkdirAll(filepath.Dir(files.Path(path)), 0o700))
-		must(t, os.WriteFile(files.Path(path), []byte(content), 0o600))
-		must(t, os.Chtimes(files.Path(path), now, now))
+		try.Must(t, os.MkdirAll(filepath.Dir(files.Path(path)), 0o700))
+		try.Must(t, os.WriteFile(files.Path(path), []byte(content), 0o600))
+		try.Must(t, os.Chtimes(files.Path(path), now, now))
 	}
 	return files
 }
@@ -218,11 +212,11 @@ func TestLogsOfOthersExplainNothing(t *testing.T) {
 
 func TestJournalBehindALink(t *testing.T) {
 	reader, err := gzip.NewReader(strings.NewReader(load(t, "../journal/testdata/compact.journal.gz")))
-	must(t, err)
+	try.Must(t, err)
 	content, err := io.ReadAll(reader)
-	must(t, err)
+	try.Must(t, err)
 	files := newNode(t, map[string]string{"/data/log/journal/0a/system@1.journal": string(content), "/run/log/journal/0a/system.journal": "LPKSHHRH damaged"})
-	must(t, os.Symlink("/data", files.Path("/var")))
+	try.Must(t, os.Symlink("/data", files.Path("/var")))
 	for units, want := range map[string]string{
 		"kubelet.service":                 recorded["kubelet-config"],
 		"containerd.service":              "",
@@ -237,13 +231,13 @@ func TestJournalBehindALink(t *testing.T) {
 func TestHugeLineAndFIFO(t *testing.T) {
 	files := newNode(t, map[string]string{"/var/log/kubelet.log": ""})
 	file, err := os.Create(files.Path("/var/log/kubelet.log"))
-	must(t, err)
+	try.Must(t, err)
 	defer file.Close()
 	_, err = file.WriteAt([]byte("\npanic: the end\n\xff\x00 error\n"), 10<<30) // the file is sparse
-	must(t, err)
+	try.Must(t, err)
 	expect(t, Find(t.Context(), files, fault.KubeletKind, problem(fault.NotRunning)), "panic: the end")
 
-	must(t, syscall.Mkfifo(files.Path("/var/log/docker.log"), 0o600))
+	try.Must(t, syscall.Mkfifo(files.Path("/var/log/docker.log"), 0o600))
 	expect(t, Find(t.Context(), files, fault.DockerKind, problem(fault.NotRunning)), "")
 }
 

@@ -7,14 +7,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/grapevine-mesh/grapevine/test/try"
+)
 
 // newNode returns a node with some files. The keys are their paths.
 func newNode(t *testing.T, contents map[string]string) Files {
@@ -22,8 +17,8 @@ func newNode(t *testing.T, contents map[string]string) Files {
 	root := t.TempDir()
 	node := Files{Root: root, Proc: filepath.Join(root, "proc")}
 	for path, content := range contents {
-		must(t, os.MkdirAll(filepath.Dir(node.Path(path)), 0o700))
-		must(t, os.WriteFile(node.Path(path), []byte(content), 0o600))
+		try.Must(t, os.MkdirAll(filepath.Dir(node.Path(path)), 0o700))
+		try.Must(t, os.WriteFile(node.Path(path), []byte(content), 0o600))
 	}
 	return node
 }
@@ -32,7 +27,7 @@ func newNodeWithLinks(t *testing.T) Files {
 	t.Helper()
 	node := newNode(t, map[string]string{"/data/docker/file": "content"})
 	for link, target := range map[string]string{"/var": "/data", "/data/up": "../../data/docker", "/data/loop": "loop"} {
-		must(t, os.Symlink(target, node.Path(link)))
+		try.Must(t, os.Symlink(target, node.Path(link)))
 	}
 	return node
 }
@@ -72,14 +67,14 @@ func TestReal(t *testing.T) {
 
 func TestRead(t *testing.T) {
 	node := newNodeWithLinks(t)
-	must(t, syscall.Mkfifo(node.Path("/fifo"), 0o600))
-	must(t, os.WriteFile(node.Path("/large"), bytes.Repeat([]byte("x"), maxFileSize+1), 0o600))
+	try.Must(t, syscall.Mkfifo(node.Path("/fifo"), 0o600))
+	try.Must(t, os.WriteFile(node.Path("/large"), bytes.Repeat([]byte("x"), maxFileSize+1), 0o600))
 	content, err := node.Read("/var/up/file")
 	if err != nil || string(content) != "content" {
 		t.Errorf("%q, %v", content, err)
 	}
 	const fromWindows = "\uFEFFa\r\n"
-	must(t, os.WriteFile(node.Path("/from-windows"), []byte(fromWindows), 0o600))
+	try.Must(t, os.WriteFile(node.Path("/from-windows"), []byte(fromWindows), 0o600))
 	content, err = node.Read("/from-windows")
 	if err != nil || string(content) != "a\n" {
 		t.Errorf("from Windows: %q, %v", content, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles/nodefilestest"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) {
@@ -23,17 +24,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func write(t *testing.T, node nodefiles.Files, path, content string) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(node.Path(path)), 0o700))
-	must(t, os.WriteFile(node.Path(path), []byte(content), 0o600))
+	try.Must(t, os.MkdirAll(filepath.Dir(node.Path(path)), 0o700))
+	try.Must(t, os.WriteFile(node.Path(path), []byte(content), 0o600))
 }
 
 // newWorker returns a worker of kubeadm.
@@ -42,7 +36,7 @@ func newWorker(t *testing.T) nodefiles.Files {
 	node := nodefiles.Files{Root: t.TempDir()}
 	write(t, node, "/etc/kubernetes/kubelet.conf", "kind: Config")
 	write(t, node, "/var/lib/kubelet/config.yaml", "healthzPort: 1\nstaticPodPath: /etc/kubernetes/manifests")
-	must(t, os.Mkdir(node.Path("/etc/kubernetes/manifests"), 0o700))
+	try.Must(t, os.Mkdir(node.Path("/etc/kubernetes/manifests"), 0o700))
 	return node
 }
 
@@ -108,10 +102,10 @@ func TestHangCostsOnlyWhatNeedsIt(t *testing.T) {
 func TestDeadMount(t *testing.T) {
 	disk := real.NeedSlowDisk(t)
 	node := newWorker(t)
-	must(t, os.WriteFile(filepath.Join(disk.Backing, "file"), []byte("remote"), 0o600))
+	try.Must(t, os.WriteFile(filepath.Join(disk.Backing, "file"), []byte("remote"), 0o600))
 	write(t, node, "/opt/file", "below the mount")
-	must(t, os.Symlink("/opt/file", node.Path("/link")))
-	must(t, unix.Mount(disk.Dir, node.Path("/opt"), "", unix.MS_BIND, ""))
+	try.Must(t, os.Symlink("/opt/file", node.Path("/link")))
+	try.Must(t, unix.Mount(disk.Dir, node.Path("/opt"), "", unix.MS_BIND, ""))
 	t.Cleanup(func() { _ = unix.Unmount(node.Path("/opt"), unix.MNT_DETACH) })
 	awaitContent := func(want string) {
 		t.Helper()
@@ -147,7 +141,7 @@ func TestDeadMount(t *testing.T) {
 
 	disk.Set(real.DiskFault{Hang: true})
 	lookAtAll()
-	must(t, unix.Unmount(node.Path("/opt"), unix.MNT_DETACH)) // the looks go on waiting
+	try.Must(t, unix.Unmount(node.Path("/opt"), unix.MNT_DETACH)) // the looks go on waiting
 	awaitContent("below the mount")
 }
 

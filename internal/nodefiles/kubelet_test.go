@@ -4,6 +4,8 @@ import (
 	"os"
 	"slices"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestKubelet has each usual way to configure a kubelet.
@@ -161,7 +163,7 @@ func TestKubeletFollowsChanges(t *testing.T) {
 		{flags, `KUBELET_KUBEADM_ARGS="--cluster-domain=c.local"`, "c.local"},
 		{flags, "", "b.local"},
 	} {
-		must(t, os.WriteFile(node.Path(step.file), []byte(step.content), 0o600))
+		try.Must(t, os.WriteFile(node.Path(step.file), []byte(step.content), 0o600))
 		if got := node.Kubelet().ClusterDomain; got != step.wantDomain {
 			t.Errorf("after %q, the domain is %q, want %q", step.content, got, step.wantDomain)
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestContainerThatRunsAProgram(t *testing.T) {
@@ -23,7 +25,7 @@ func TestContainerThatRunsAProgram(t *testing.T) {
 		`command: [sh, -c]`: none,
 	} {
 		node := newNode(t, map[string]string{"/etc/kubernetes/manifests/pod": "spec: {containers: [{" + container + "}]}"})
-		must(t, node.readManifests()[0].err)
+		try.Must(t, node.readManifests()[0].err)
 		commands, err := node.manifestCommands("etcd")
 		got := none
 		for _, c := range commands {
@@ -64,8 +66,8 @@ func TestEditedManifestIsReadAgain(t *testing.T) {
 	const file = "/etc/kubernetes/manifests/pod"
 	node := newNode(t, map[string]string{file: schedulerPod})
 	_, err := node.StaticPod("kube-scheduler")
-	must(t, err)
-	must(t, os.WriteFile(node.Path(file), []byte("spec: {}"), 0o600))
+	try.Must(t, err)
+	try.Must(t, os.WriteFile(node.Path(file), []byte("spec: {}"), 0o600))
 	if _, err := node.StaticPod("kube-scheduler"); !errors.Is(err, ErrAbsent) {
 		t.Error(err)
 	}
@@ -87,7 +89,7 @@ func TestInstallersWithTheSamePaths(t *testing.T) {
 			files[path] = schedulerPod
 		}
 		node := newNode(t, files)
-		must(t, node.HasKubelet())
+		try.Must(t, node.HasKubelet())
 		labels := node.Installation().LabelValues()
 		if got := labels[0] + " " + labels[1]; got != want {
 			t.Errorf("%q, want %q", got, want)

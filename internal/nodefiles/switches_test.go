@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestProgramsThatAreTurnedOff(t *testing.T) {
@@ -36,5 +38,5 @@ func TestProgramsThatAreTurnedOff(t *testing.T) {
 		}
 	}
 	// A worker may have the configuration file of the servers.
-	must(t, newNode(t, merge(worker, map[string]string{config: "disable-agent: true"})).HasKubelet())
+	try.Must(t, newNode(t, merge(worker, map[string]string{config: "disable-agent: true"})).HasKubelet())
 }

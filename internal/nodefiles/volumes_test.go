@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestPathsOfAProcess(t *testing.T) {
@@ -19,8 +21,8 @@ func TestPathsOfAProcess(t *testing.T) {
 	files["/proc/self/mountinfo"] = ""
 	node := newNode(t, files)
 	own := "1 0 8:1 /etc /e rw\n2 1 8:1 / ROOT rw\n3 2 8:2 / ROOT/mnt/volume rw\n4 2 8:1 /disk ROOT/var/lib/etcd rw\n"
-	must(t, os.WriteFile(node.Path("/proc/self/mountinfo"), []byte(strings.ReplaceAll(own, "ROOT", node.Root)), 0o600))
-	must(t, os.Symlink("/data", node.Path("/proc/4711/cwd")))
+	try.Must(t, os.WriteFile(node.Path("/proc/self/mountinfo"), []byte(strings.ReplaceAll(own, "ROOT", node.Root)), 0o600))
+	try.Must(t, os.Symlink("/data", node.Path("/proc/4711/cwd")))
 	etcd := node.runningCommands("etcd")[0]
 	for path, want := range map[string]string{
 		"/rootfs/etc/hosts":        "/etc/hosts",

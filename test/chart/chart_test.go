@@ -22,16 +22,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 const chart = "../../deploy/helm/grapevine"
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func helm(t *testing.T, args ...string) (output string, err error) {
 	t.Helper()
@@ -67,26 +61,26 @@ func render(t *testing.T, chart string, args ...string) (r rendering) {
 		if errors.Is(err, io.EOF) {
 			return r
 		}
-		must(t, err)
+		try.Must(t, err)
 		var meta metav1.TypeMeta
-		must(t, yaml.Unmarshal(object.Raw, &meta))
+		try.Must(t, yaml.Unmarshal(object.Raw, &meta))
 		switch meta.Kind {
 		case "DaemonSet":
 			var set appsv1.DaemonSet
-			must(t, yaml.UnmarshalStrict(object.Raw, &set))
+			try.Must(t, yaml.UnmarshalStrict(object.Raw, &set))
 			if set.Name == "grapevine-probe" {
 				r.probes = set
 			} else {
 				r.agents = set
 			}
 		case "Pod":
-			must(t, yaml.UnmarshalStrict(object.Raw, &r.testPod))
+			try.Must(t, yaml.UnmarshalStrict(object.Raw, &r.testPod))
 		case "Job":
-			must(t, yaml.UnmarshalStrict(object.Raw, &r.keygen))
+			try.Must(t, yaml.UnmarshalStrict(object.Raw, &r.keygen))
 		case "ConfigMap":
 			var files corev1.ConfigMap
-			must(t, yaml.Unmarshal(object.Raw, &files))
-			must(t, yaml.Unmarshal([]byte(files.Data["grapevine.yaml"]), &r.config))
+			try.Must(t, yaml.Unmarshal(object.Raw, &files))
+			try.Must(t, yaml.Unmarshal([]byte(files.Data["grapevine.yaml"]), &r.config))
 		}
 	}
 }
@@ -94,26 +88,26 @@ func render(t *testing.T, chart string, args ...string) (r rendering) {
 func copyChart(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, os.CopyFS(dir, os.DirFS(chart)))
+	try.Must(t, os.CopyFS(dir, os.DirFS(chart)))
 	return dir
 }
 
 func TestFilesAreCurrentCopies(t *testing.T) {
 	copies := map[string]string{"../../alerts/prometheusrule.yaml": "files", "../../deploy/smoke.yaml": "files", "../../deploy/probe.yaml": "files"}
 	dashboards, err := filepath.Glob("../../dashboards/*.json")
-	must(t, err)
+	try.Must(t, err)
 	for _, dashboard := range dashboards {
 		copies[dashboard] = "files/dashboards"
 	}
 	for original, dir := range copies {
 		want, err := os.ReadFile(original)
-		must(t, err)
+		try.Must(t, err)
 		got, err := os.ReadFile(filepath.Join(chart, dir, filepath.Base(original)))
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("the chart has no current copy of %s: run make docs", original)
 		}
 	}
-	must(t, filepath.WalkDir(chart, func(path string, file fs.DirEntry, err error) error {
+	try.Must(t, filepath.WalkDir(chart, func(path string, file fs.DirEntry, err error) error {
 		if err == nil && file.Type() == fs.ModeSymlink {
 			t.Errorf("%s is a link, which Flux leaves out", path)
 		}
@@ -123,7 +117,7 @@ func TestFilesAreCurrentCopies(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	withoutFiles := copyChart(t)
-	must(t, os.RemoveAll(filepath.Join(withoutFiles, "files")))
+	try.Must(t, os.RemoveAll(filepath.Join(withoutFiles, "files")))
 	for value, want := range map[string]string{
 		"checks.smoke.enabled=true":      "files/smoke.yaml is missing",
 		"monitoring.rules=true":          "files/prometheusrule.yaml is missing",

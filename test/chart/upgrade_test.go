@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 const (
@@ -40,7 +41,7 @@ func TestUpgradeWithDeadNodes(t *testing.T) {
 	})
 	key := c.key("grapevine")
 
-	must(t, c.nodes[0].Kill())
+	try.Must(t, c.nodes[0].Kill())
 	c.await("Kubernetes notices the dead node", func() bool { return c.agents().Status.NumberReady == 2 })
 	c.helm("upgrade", "grapevine", chart, "--reuse-values", "--set=image.tag=second")
 	c.awaitUpgrade("second")
@@ -57,13 +58,13 @@ func TestUpgradeWithDeadNodes(t *testing.T) {
 func startCluster(t *testing.T) *cluster {
 	kubemark := need.Cluster(t, "helm", "kubemark")
 	admission, err := filepath.Abs("testdata/admission.yaml")
-	must(t, err)
+	try.Must(t, err)
 	plane := real.NeedControlPlane(t, real.ControlPlaneOptions{
 		LeaseDuration: 90 * time.Second,
 		APIServerArgs: []string{"--admission-control-config-file=" + admission},
 	})
 	nodes, err := real.StartHollowNodes(t.Context(), real.HollowNodesOptions{Binary: kubemark, Dir: t.TempDir(), ControlPlane: plane, Count: 3})
-	must(t, err)
+	try.Must(t, err)
 	for _, n := range nodes {
 		t.Cleanup(func() { _ = n.Kill() }) // one is dead already
 	}
@@ -76,7 +77,7 @@ func (c *cluster) awaitUpgrade(tag string) {
 	var created []time.Time
 	c.await("two agents with the tag "+tag, func() bool {
 		var pods corev1.PodList
-		must(c.T, json.Unmarshal([]byte(c.kubectl("", "get", "pods", "--selector=app.kubernetes.io/name=grapevine", "--output=json")), &pods))
+		try.Must(c.T, json.Unmarshal([]byte(c.kubectl("", "get", "pods", "--selector=app.kubernetes.io/name=grapevine", "--output=json")), &pods))
 		created = nil
 		for _, pod := range pods.Items {
 			if strings.HasSuffix(pod.Spec.Containers[0].Image, ":"+tag) {
@@ -102,14 +103,14 @@ func (c *cluster) await(what string, isDone func() bool) {
 
 func (c *cluster) agents() (agents appsv1.DaemonSet) {
 	c.Helper()
-	must(c.T, c.plane.APIServer.Get(c.Context(), "/apis/apps/v1/namespaces/monitoring/daemonsets/grapevine", &agents))
+	try.Must(c.T, c.plane.APIServer.Get(c.Context(), "/apis/apps/v1/namespaces/monitoring/daemonsets/grapevine", &agents))
 	return agents
 }
 
 func (c *cluster) kubectl(stdin string, args ...string) string {
 	c.Helper()
 	out, err := c.plane.Kubectl(c.Context(), stdin, append(args, namespace)...)
-	must(c.T, err)
+	try.Must(c.T, err)
 	return out
 }
 

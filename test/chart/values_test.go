@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestImage(t *testing.T) {
@@ -58,7 +59,7 @@ func TestSmokeTestsDoNotPullTheOldName(t *testing.T) {
 func TestPodValues(t *testing.T) {
 	r := render(t, chart, "--values=testdata/pod.yaml")
 	agents, err := json.Marshal(r.agents.Spec)
-	must(t, err)
+	try.Must(t, err)
 	for _, want := range []string{
 		`"nodeSelector":{"kubernetes.io/os":"linux","pool":"a"}`,
 		`{"key":"zone","operator":"Exists"},{"key":"eks.amazonaws.com/compute-type","operator":"NotIn"`,
@@ -95,7 +96,7 @@ func TestReleasedValues(t *testing.T) {
 		args := []string{"--values=" + dir + "/config-all-keys.yml", "--values=" + dir + "/values.yaml"}
 		want := render(t, chart, args...)
 		withoutDefaults := copyChart(t)
-		must(t, os.Remove(filepath.Join(withoutDefaults, "values.yaml")))
+		try.Must(t, os.Remove(filepath.Join(withoutDefaults, "values.yaml")))
 		if got := render(t, withoutDefaults, args...); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s with --reuse-values:\n%+v\nwithout:\n%+v", version, got, want)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/released"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 //go:embed boot.sh
@@ -33,14 +34,14 @@ func bootMachine(t *testing.T) *machine {
 	t.Helper()
 	m := &machine{T: t, host: real.NeedHost(t), sharedDir: t.TempDir()}
 	root := filepath.Join(m.host.Dir, "root")
-	must(t, os.Mkdir(root, 0o755))
+	try.Must(t, os.Mkdir(root, 0o755))
 	systemd := real.NewProcess(real.Command{
 		Name: "systemd",
 		Path: "/bin/sh",
 		Args: []string{"-c", bootScript, "boot", root, m.sharedDir},
 		In:   m.host,
 	})
-	must(t, systemd.Start())
+	try.Must(t, systemd.Start())
 	for !m.hasBooted() {
 		if !systemd.Running() {
 			t.Fatal("systemd has ended: " + systemd.Log())
@@ -80,19 +81,12 @@ func (m *machine) mustRun(script string) string {
 	return strings.TrimSpace(output)
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // documentedCommands returns the commands below a heading of docs/install.md, without those of the
 // programs in except.
 func documentedCommands(t *testing.T, heading string, except ...string) string {
 	t.Helper()
 	docs, err := os.ReadFile("../../docs/install.md")
-	must(t, err)
+	try.Must(t, err)
 	_, section, _ := strings.Cut(string(docs), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var commands strings.Builder
@@ -108,7 +102,7 @@ func documentedCommands(t *testing.T, heading string, except ...string) string {
 // writeRelease writes the files of a release to a directory.
 func writeRelease(t *testing.T, dir, version string) {
 	t.Helper()
-	must(t, os.CopyFS(dir, os.DirFS("../../deploy/systemd")))
+	try.Must(t, os.CopyFS(dir, os.DirFS("../../deploy/systemd")))
 	const script = `set -e
 export MANUAL=$DIR/grapevine.1.gz
 $BINARY --help-man | gzip >$MANUAL

@@ -22,16 +22,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 type settings struct {
 	Settings
@@ -62,22 +56,22 @@ func start(t *testing.T, kind, socket, mode string, timeout time.Duration) *chec
 func importImage(t *testing.T, load func(context.Context, string) error) {
 	t.Helper()
 	program, err := real.StaticProgram(t.Context())
-	must(t, err)
+	try.Must(t, err)
 	binary := filepath.Join(t.TempDir(), "grapevine")
 	archive := filepath.Join(t.TempDir(), "image.tar")
-	must(t, os.WriteFile(binary, program, 0o755))
+	try.Must(t, os.WriteFile(binary, program, 0o755))
 	f, err := os.Create(archive)
-	must(t, err)
-	must(t, containers.Image{Names: []string{containers.DefaultImage}, Binary: binary}.Write(f))
-	must(t, f.Close())
-	must(t, load(t.Context(), archive))
+	try.Must(t, err)
+	try.Must(t, containers.Image{Names: []string{containers.DefaultImage}, Binary: binary}.Write(f))
+	try.Must(t, f.Close())
+	try.Must(t, load(t.Context(), archive))
 }
 
 // writeFailingRunc writes an OCI runtime that fails while the file broken exists.
 func writeFailingRunc(t *testing.T, host *real.Host) (runc, broken string) {
 	runc = filepath.Join(host.Dir, "runc")
 	broken = filepath.Join(host.Dir, "broken")
-	must(t, os.WriteFile(runc, []byte("#!/bin/sh\nif [ -e "+broken+" ]; then echo 'runc: cannot allocate memory' >&2; exit 1; fi\nexec runc \"$@\"\n"), 0o755))
+	try.Must(t, os.WriteFile(runc, []byte("#!/bin/sh\nif [ -e "+broken+" ]; then echo 'runc: cannot allocate memory' >&2; exit 1; fi\nexec runc \"$@\"\n"), 0o755))
 	return runc, broken
 }
 
@@ -86,15 +80,15 @@ func testFaults(t *testing.T, kind, socket, broken string, daemon *real.Process)
 	t.Helper()
 	c := start(t, kind, socket, "auto", time.Minute)
 	c.Healthy(t).Has(1, "canary_success", socket)
-	must(t, os.WriteFile(broken, nil, 0o600))
+	try.Must(t, os.WriteFile(broken, nil, 0o600))
 	got := c.Run(t)
 	got.Expect(socket, health.Critical, "cannot run a container: ", "did not terminate successfully")
 	got.Has(0, "canary_success", socket)
-	must(t, os.Remove(broken))
+	try.Must(t, os.Remove(broken))
 	c.Healthy(t)
 
 	// A runtime that hangs is not reported as down, neither with an open connection nor without one.
-	must(t, daemon.Pause())
+	try.Must(t, daemon.Pause())
 	for _, c := range []*checktest.Checker{c, start(t, kind, socket, "auto", time.Minute)} {
 		c.Timeout = 4 * time.Second
 		got := c.Until(t, "it hangs", func(s checktest.Seen) bool {
@@ -103,10 +97,10 @@ func testFaults(t *testing.T, kind, socket, broken string, daemon *real.Process)
 		})
 		got.Expect(socket, health.Critical, "does not respond: it accepted a connection, but sent no answer within")
 	}
-	must(t, daemon.Resume())
+	try.Must(t, daemon.Resume())
 	c.Timeout = time.Minute
 	c.Healthy(t)
-	must(t, daemon.Kill())
+	try.Must(t, daemon.Kill())
 	start(t, kind, socket, "auto", 4*time.Second).Run(t).Expect(socket, health.Critical, "is down: nothing listens on its socket (connection refused)")
 }
 
@@ -116,14 +110,14 @@ func TestDocker(t *testing.T) {
 	runc, broken := writeFailingRunc(t, host)
 	data := filepath.Join(host.Dir, "docker", "data")
 	_, err := host.Run(t.Context(), "/bin/sh", "-ec", "mkdir -p "+data+" && mount -t tmpfs -o size=400m small "+data)
-	must(t, err)
+	try.Must(t, err)
 	daemon := real.NeedDockerd(t, real.DockerdOptions{Host: host, Runtime: runc})
 	got := start(t, containers.Docker, daemon.Socket, "auto", time.Minute).Run(t)
 	got.Expect(daemon.Socket, health.OK, "not tested with a container: Docker has no image localhost/grapevine:1")
 
 	// The agent loads an image with its own binary. Later canaries use it, too.
 	config := filepath.Join(t.TempDir(), "config.yaml")
-	must(t, os.WriteFile(config, fmt.Appendf(nil, "checks: {docker: {socket: %q, interval: 5m, timeout: 2m, canary: {mode: always}, thresholds: {latency: {warning: 1m}, canary: {warning: 1m}}}}\n", daemon.Socket), 0o600))
+	try.Must(t, os.WriteFile(config, fmt.Appendf(nil, "checks: {docker: {socket: %q, interval: 5m, timeout: 2m, canary: {mode: always}, thresholds: {latency: {warning: 1m}, canary: {warning: 1m}}}}\n", daemon.Socket), 0o600))
 	if out, err := exec.CommandContext(t.Context(), need.Program(t, "grapevine"), "check", "docker", "--config.file="+config).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
@@ -140,7 +134,7 @@ func TestDocker(t *testing.T) {
 		t.Errorf("it does not blame the disk: %+v", full)
 	}
 	_, err = host.Run(t.Context(), "rm", filepath.Join(data, "filler"), filepath.Join(data, "filler2"))
-	must(t, err)
+	try.Must(t, err)
 	testFaults(t, containers.Docker, daemon.Socket, broken, daemon.Process)
 }
 
@@ -159,10 +153,10 @@ func TestContainerd(t *testing.T) {
 	if out, err := daemon.Ctr(t.Context(), "containers", "ls", "-q"); err != nil || strings.TrimSpace(out) != "" {
 		t.Errorf("containers left: %q, %v", out, err)
 	}
-	must(t, os.Remove(filepath.Join(daemon.CNIDir, "10-pods.conflist")))
+	try.Must(t, os.Remove(filepath.Join(daemon.CNIDir, "10-pods.conflist")))
 	got := c.Await(t, socket, health.Critical, "has no network for pods: NetworkPluginNotReady", "cni plugin not initialized")
 	got.Has(1, "canary_success", socket) // it does not need one
-	must(t, daemon.ConfigureNetwork("10.99.0.0/24"))
+	try.Must(t, daemon.ConfigureNetwork("10.99.0.0/24"))
 	testFaults(t, containers.CRI, socket, broken, daemon.Process)
 }
 
@@ -180,11 +174,11 @@ func TestBadResponses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()                      // most wait for a timeout
 			dir, err := os.MkdirTemp("", "s") //nolint:usetesting // the path of a socket is short
-			must(t, err)
+			try.Must(t, err)
 			defer os.RemoveAll(dir)
 			socket := filepath.Join(dir, "s")
 			l, err := net.Listen("unix", socket)
-			must(t, err)
+			try.Must(t, err)
 			defer l.Close()
 			go func() {
 				for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {

@@ -21,6 +21,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // scene is a node with its pods, and the answers of its runtime and API server.
@@ -59,15 +60,9 @@ func (s *scene) Call(_ context.Context, _, path string, _, into any) error {
 	return apierrors.NewForbidden(corev1.Resource(path), "", errors.New("no"))
 }
 
-func (s *scene) must(err error) {
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
 func (s *scene) write(path, content string) {
-	s.must(os.MkdirAll(filepath.Dir(s.Files.Path(path)), 0o700))
-	s.must(os.WriteFile(s.Files.Path(path), []byte(content), 0o600))
+	try.Must(s.t, os.MkdirAll(filepath.Dir(s.Files.Path(path)), 0o700))
+	try.Must(s.t, os.WriteFile(s.Files.Path(path), []byte(content), 0o600))
 }
 
 // add adds a pod that was created a minute ago. SINCE in its status is that time.
@@ -76,7 +71,7 @@ func (s *scene) add(spec, status string) *corev1.Pod {
 	name := fmt.Sprint("p", len(s.pods))
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop", UID: types.UID(name), CreationTimestamp: metav1.NewTime(created)}}
 	status = strings.ReplaceAll(status, "SINCE", created.Format(time.RFC3339))
-	s.must(json.Unmarshal([]byte(`{"spec": {`+spec+`}, "status": {`+status+`}}`), pod))
+	try.Must(s.t, json.Unmarshal([]byte(`{"spec": {`+spec+`}, "status": {`+status+`}}`), pod))
 	s.pods = append(s.pods, pod)
 	return pod
 }
@@ -94,8 +89,8 @@ const (
 func (s *scene) addMounted(spec string, ago time.Duration) *corev1.Pod {
 	pod := s.add(spec, isCreated)
 	logs := s.Files.Path("/var/log/pods/shop_" + pod.Name + "_" + pod.Name)
-	s.must(os.MkdirAll(logs, 0o700))
-	s.must(os.Chtimes(logs, s.now, s.now.Add(-ago)))
+	try.Must(s.t, os.MkdirAll(logs, 0o700))
+	try.Must(s.t, os.Chtimes(logs, s.now, s.now.Add(-ago)))
 	return pod
 }
 
