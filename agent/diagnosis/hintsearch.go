@@ -29,10 +29,10 @@ const (
 )
 
 // addHints adds changes and differences to the first groups of a diagnosed status.
-func (s *Status) addHints(v *clusterview.View) {
+func (e *Engine) addHints(s *Status, v *clusterview.View) {
 	roots := slices.DeleteFunc(s.roots(), func(g *Group) bool { return g.Followed != "" || g.Status == health.Unknown })
 	for _, g := range roots[:min(len(roots), maxHintedGroups)] {
-		search := newHintSearch(g)
+		search := e.newHintSearch(g)
 		g.Hints = Hints{Changes: search.changes(v)}
 		if !g.ClusterWide {
 			g.Hints.Differences = search.differences(v)
@@ -43,31 +43,41 @@ func (s *Status) addHints(v *clusterview.View) {
 // hintSearch finds the hints of one group.
 type hintSearch struct {
 	group *Group
-	own   []fault.Name         // its faults, and those of the programs that it is about
-	near  []fault.Name         // these, and what they use or blame
+	own   []fault.Thing        // that change its faults, and those of the programs that it is about
+	near  []fault.Thing        // these, and the things that change what they use or blame
 	began map[string]time.Time // by failing node
 }
 
-func newHintSearch(g *Group) *hintSearch {
-	h := &hintSearch{group: g, began: map[string]time.Time{}}
+func (e *Engine) newHintSearch(g *Group) *hintSearch {
 	first := g.problems[0]
-	h.own = []fault.Name{first.fault.Name, first.component, first.mainPart}
+	own := []fault.Name{first.fault.Name, first.component, first.mainPart}
 	if first.fault.Name == fault.Pods || first.fault.Name == fault.System { // these report on behalf of other programs
-		h.own = append(h.own, first.Breaks...)
+		own = append(own, first.Breaks...)
 	}
-	h.near = slices.Concat(h.own, first.Breaks)
+	near := slices.Concat(own, first.Breaks)
 	for _, use := range first.fault.Needs() {
-		h.near = append(h.near, use.Fault)
+		near = append(near, use.Fault)
 	}
 	for _, suspect := range first.Blames {
-		h.near = append(h.near, suspect.Fault)
+		near = append(near, suspect.Fault)
 	}
+	h := &hintSearch{group: g, own: e.changedBy(own), near: e.changedBy(near), began: map[string]time.Time{}}
 	for _, p := range g.problems {
 		if began, isKnown := h.began[p.site]; !isKnown || p.Start().Before(began) {
 			h.began[p.site] = p.Start()
 		}
 	}
 	return h
+}
+
+// changedBy returns the things whose changes may cause one of the faults.
+func (e *Engine) changedBy(names []fault.Name) (things []fault.Thing) {
+	for _, name := range names {
+		if f := e.faults[name]; f != nil {
+			things = append(things, f.ChangedBy...)
+		}
+	}
+	return things
 }
 
 func (h *hintSearch) concerns(key change.Key) bool {

@@ -65,7 +65,7 @@ func (w *Watch) Status() Status {
 			w.RestoreBegan(w.latest.Problems)
 		}
 		w.engine.Diagnose(&w.latest)
-		w.latest.addHints(&view)
+		w.engine.addHints(&w.latest, &view)
 		if w.OnNewCause != nil && hasNewCause(w.latest.Causes, earlier) {
 			w.OnNewCause()
 		}

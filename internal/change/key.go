@@ -63,12 +63,12 @@ func (k Key) Title() string {
 	return k.Name
 }
 
-// Concerns reports whether the thing can cause one of the faults.
-func (k Key) Concerns(faults []fault.Name) bool {
+// Concerns reports whether a change can cause a fault that is changed by these things.
+func (k Key) Concerns(changedBy []fault.Thing) bool {
 	if k.Kind == Boot || k.Kind == Machine {
 		return true
 	}
-	return slices.ContainsFunc(k.faults(), func(f fault.Name) bool { return f != fault.Nothing && slices.Contains(faults, f) })
+	return slices.ContainsFunc(k.things(), func(thing fault.Thing) bool { return slices.Contains(changedBy, thing) })
 }
 
 // IsOfPod reports whether the thing is the image or the manifest of a pod, which is given as NAMESPACE/NAME.
@@ -97,52 +97,35 @@ func (k Key) program() string {
 	return name
 }
 
-var (
-	controlPlane = []fault.Name{fault.APIServer, fault.Etcd, fault.EtcdQuorum, fault.LostQuorum, fault.ControllerManager, fault.Scheduler}
-	nodeNetwork  = []fault.Name{fault.HostNetwork, fault.Link, fault.Overlay, fault.MTU, fault.Service, fault.DNS, fault.Silent, fault.Split}
-	kubelet      = []fault.Name{fault.Kubelet, fault.KubeletAccess, fault.CRI, fault.PodStart, fault.PodStorage, fault.DNS}
-	runtime      = []fault.Name{fault.CRI, fault.Docker, fault.PodStart, fault.Registry}
-	podNetwork   = []fault.Name{fault.Overlay, fault.MTU, fault.PodStart, fault.CRI}
+// thingOfKind has the kinds whose names do not matter. The others are named after their program.
+var thingOfKind = map[Kind]fault.Thing{
+	Sysctl:        fault.Sysctls,
+	Addresses:     fault.Addresses,
+	Taints:        fault.Taints,
+	KubeletFile:   fault.KubeletSetup,
+	RuntimeFile:   fault.RuntimeSetup,
+	NetworkFile:   fault.NetworkPluginSetup,
+	ResolverFile:  fault.ResolverFiles,
+	InstallerFile: fault.InstallerFiles,
+	Credential:    fault.Credentials,
+}
 
-	faultsOfKind = map[Kind][]fault.Name{
-		Sysctl:        slices.Concat(nodeNetwork, []fault.Name{fault.System}),
-		Addresses:     slices.Concat(nodeNetwork, []fault.Name{fault.APIServer, fault.Etcd}),
-		Taints:        {fault.Scheduling},
-		KubeletFile:   kubelet,
-		RuntimeFile:   runtime,
-		NetworkFile:   podNetwork,
-		ResolverFile:  {fault.Resolver, fault.DNS, fault.Registry},
-		InstallerFile: slices.Concat(controlPlane, kubelet, runtime, podNetwork),
-		Credential:    slices.Concat(controlPlane, []fault.Name{fault.Certificates, fault.Tokens, fault.KubeletAccess, fault.AggregatedAPI, fault.Kubelet, fault.Service}),
-	}
-	// related has all faults that a program can cause, by the one that follows when it does not run.
-	related = map[fault.Name][]fault.Name{
-		fault.Kubelet:           kubelet,
-		fault.CRI:               runtime,
-		fault.Docker:            runtime,
-		fault.Overlay:           podNetwork,
-		fault.APIServer:         {fault.Tokens, fault.Admission, fault.AggregatedAPI, fault.Creation, fault.Flood, fault.KubeletAccess},
-		fault.Scheduler:         {fault.Scheduling},
-		fault.ControllerManager: {fault.Creation},
-		fault.Etcd:              {fault.EtcdQuorum, fault.LostQuorum, fault.Elections},
-	}
-)
-
-func (k Key) faults() []fault.Name {
+// things returns what the key is a part of.
+func (k Key) things() []fault.Thing {
 	owner := fault.Name(k.program())
 	isOfOneComponent := owner == fault.Scheduler || owner == fault.ControllerManager
 	if k.Kind == Credential && isOfOneComponent { // such as scheduler.conf
-		return append([]fault.Name{owner, fault.Certificates}, related[owner]...)
+		return []fault.Thing{fault.SetupOf(owner), fault.ComponentCredentials}
 	}
-	if faults, isListed := faultsOfKind[k.Kind]; isListed {
-		return faults
+	if thing, isListed := thingOfKind[k.Kind]; isListed {
+		return []fault.Thing{thing}
 	}
 	if k.program() == "runtime" {
-		return runtime
+		return []fault.Thing{fault.RuntimeSetup}
 	}
-	broken := fault.BrokenBy(k.program())
-	if k.Kind == Manifest && broken[0] == fault.Nothing { // backup.yaml may replace any static pod
-		return append([]fault.Name{fault.Pods}, controlPlane...)
+	broken := fault.BrokenBy(k.program())[0]
+	if k.Kind == Manifest && broken == fault.Nothing {
+		return []fault.Thing{fault.OtherManifests}
 	}
-	return append(broken, related[broken[0]]...)
+	return []fault.Thing{fault.SetupOf(broken)}
 }

@@ -28,6 +28,7 @@ var AdmissionKind = &Kind{
 	Uses:        []Use{{Fault: Service}, {Fault: Tokens, AnyNode: true}},
 	Reasons:     []Form{Misconfigured},
 	Each:        true,
+	ChangedBy:   []Thing{APIServerSetup},
 	Placeholder: "WEBHOOK",
 	Logs:        []Log{{Program: distro.APIServer, Topics: []string{"{subject}"}}},
 	Steps: []Step{

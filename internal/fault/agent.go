@@ -15,6 +15,7 @@ var AgentKind = &Kind{
 	Area:      OtherArea,
 	Level:     Network,
 	StarvedOf: Resources,
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Start it", Command: "systemctl restart grapevine"},
 		{On: FaultyNode, Text: "It stops again? Read why", Command: "journalctl --no-pager -u grapevine -n 50"},

@@ -18,6 +18,7 @@ var AggregatedAPIKind = &Kind{
 	Uses:        []Use{{Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
 	Reasons:     []Form{NoService},
 	Each:        true,
+	ChangedBy:   []Thing{APIServerSetup, Credentials},
 	Placeholder: "APISERVICE",
 	Steps: []Step{
 		{On: Kubectl, Text: "See which Service is behind it", Command: "kubectl get apiservice {subject}"},

@@ -29,6 +29,7 @@ var APIServerKind = &Kind{
 		{Fault: Elections, AnyNode: true},
 	},
 	Shared:      true,
+	ChangedBy:   []Thing{APIServerSetup, Addresses, InstallerFiles, OtherManifests, Credentials},
 	Placeholder: "ADDRESS:6443",
 	Logs:        []Log{{Program: distro.APIServer}},
 	Steps: []Step{

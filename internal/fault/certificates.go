@@ -15,12 +15,13 @@ const forEachRequest = "kubectl get csr | awk '/kubelet-serving.*Pending/ && $4 
 
 // CertificatesKind declares Certificates.
 var CertificatesKind = &Kind{
-	Name:  Certificates,
-	Title: "A certificate has expired, or will soon",
-	Area:  ControlPlaneArea,
-	Level: Ground,
-	Uses:  []Use{{Fault: Clock}},
-	Early: true,
+	Name:      Certificates,
+	Title:     "A certificate has expired, or will soon",
+	Area:      ControlPlaneArea,
+	Level:     Ground,
+	Uses:      []Use{{Fault: Clock}},
+	Early:     true,
+	ChangedBy: []Thing{Credentials, ComponentCredentials},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Renew the certificates", Command: "{renew certificates}"},
 		{On: FaultyNode, Text: "Restart what uses them, one node after the other", Command: "{restart control plane}"},

@@ -5,12 +5,13 @@ const Clock Name = "clock"
 
 // ClockKind declares Clock.
 var ClockKind = &Kind{
-	Name:  Clock,
-	Title: "The clock is off",
-	Area:  NetworkArea,
-	Level: Ground,
-	Each:  true,
-	Early: true,
+	Name:      Clock,
+	Title:     "The clock is off",
+	Area:      NetworkArea,
+	Level:     Ground,
+	Each:      true,
+	Early:     true,
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See whether a time service runs and is synchronized. If there is none, install one", Command: "timedatectl"},
 		{On: FaultyNode, Text: "It runs? See its servers, and set the clock at once", Command: "chronyc sources; chronyc makestep"},

@@ -7,14 +7,15 @@ const ControllerManager Name = "controller-manager"
 
 // ControllerManagerKind declares ControllerManager.
 var ControllerManagerKind = &Kind{
-	Name:   ControllerManager,
-	Title:  "The controller manager is unhealthy",
-	Area:   ControlPlaneArea,
-	Level:  Cluster,
-	RunsOn: ControlPlaneNodes,
-	Uses:   []Use{{Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
-	Logs:   componentLogs(distro.ControllerManager),
-	Steps:  restartComponent("kube-controller-manager"),
+	Name:      ControllerManager,
+	Title:     "The controller manager is unhealthy",
+	Area:      ControlPlaneArea,
+	Level:     Cluster,
+	RunsOn:    ControlPlaneNodes,
+	Uses:      []Use{{Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
+	ChangedBy: []Thing{ControllerManagerSetup, InstallerFiles, OtherManifests, Credentials},
+	Logs:      componentLogs(distro.ControllerManager),
+	Steps:     restartComponent("kube-controller-manager"),
 	Forms: map[Form]Variant{
 		NotRunning:  {Steps: startComponent("kube-controller-manager")},
 		WrongServer: {Steps: correctServer("kube-controller-manager")},

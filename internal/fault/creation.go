@@ -18,6 +18,7 @@ var CreationKind = &Kind{
 	Uses:        []Use{{Fault: Admission, AnyNode: true}, {Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
 	Reasons:     []Form{RefusedPods},
 	Each:        true,
+	ChangedBy:   []Thing{APIServerSetup, ControllerManagerSetup},
 	Placeholder: "NAMESPACE/NAME",
 	Steps: []Step{
 		{On: Kubectl, Text: "Read the whole refusal", Command: "kubectl -n {namespace} get events --field-selector reason=FailedCreate"},

@@ -24,6 +24,7 @@ var CRIKind = &Kind{
 	Uses:       []Use{{Fault: Docker}},
 	Early:      true,
 	Late:       true,
+	ChangedBy:  []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles},
 	Conditions: []ConditionRule{{Condition: ContainerRuntimeReady}},
 	Logs: []Log{
 		{Program: distro.Runtime, Forms: []Form{NoPodImage, CgroupDriver}, Topics: []string{"sandbox"}},

@@ -5,11 +5,12 @@ const Custom Name = "custom"
 
 // CustomKind declares Custom.
 var CustomKind = &Kind{
-	Name:  Custom,
-	Title: "A custom check fails",
-	Area:  OtherArea,
-	Level: Top,
-	Each:  true,
+	Name:      Custom,
+	Title:     "A custom check fails",
+	Area:      OtherArea,
+	Level:     Top,
+	Each:      true,
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Run it once", Command: "grapevine check custom --config.file=FILE", Unless: AgentInPod},
 		{Text: "Repair what the check {subject} tests on {node}, or correct the check in the configuration of the agents", If: AgentInPod},

@@ -11,6 +11,7 @@ var DeviceKind = &Kind{
 	Level:       Ground,
 	Stalls:      true,
 	Each:        true,
+	ChangedBy:   []Thing{Machine},
 	Conditions:  []ConditionRule{{Condition: StorageReady}},
 	Placeholder: "DEVICE",
 	Steps: []Step{

@@ -17,6 +17,7 @@ var DiskKind = &Kind{
 	StarvedOf:  []Resource{DiskIO},
 	Uses:       []Use{{Fault: Device}},
 	Each:       true,
+	ChangedBy:  []Thing{Machine},
 	Conditions: []ConditionRule{{Condition: StorageReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look for errors of the disk", Command: "{kernel log} | grep -iE 'i/o error|medium error|remounting' | tail"},

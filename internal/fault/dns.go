@@ -22,6 +22,7 @@ var DNSKind = &Kind{
 	Uses:        []Use{{Fault: Service}, {Fault: Resolver, AnyNode: true}},
 	Reasons:     []Form{WrongSelector},
 	Shared:      true,
+	ChangedBy:   []Thing{DNSSetup, KubeletSetup, Sysctls, Addresses, ResolverFiles, InstallerFiles},
 	Placeholder: "ADDRESS:53",
 	Logs:        []Log{{PodsOf: DNS}},
 	Steps: []Step{

@@ -12,6 +12,7 @@ var DockerKind = &Kind{
 	StarvedOf:  Resources,
 	Early:      true,
 	Late:       true,
+	ChangedBy:  []Thing{RuntimeSetup, InstallerFiles},
 	Conditions: []ConditionRule{{Condition: ContainerRuntimeReady}},
 	Logs:       []Log{{Unit: "docker"}},
 	Steps: []Step{

@@ -22,6 +22,7 @@ var EtcdKind = &Kind{
 	Reasons:   []Form{QuotaUsed, Defragments},
 	RunsOn:    EtcdNodes,
 	Uses:      []Use{{Fault: HostNetwork}, {Fault: Docker}, {Fault: EtcdDisk, AnyNode: true}},
+	ChangedBy: []Thing{EtcdSetup, Addresses, InstallerFiles, OtherManifests, Credentials},
 	Logs:      []Log{{Program: distro.Etcd}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Read its log", Command: "{log etcd}"},

@@ -12,6 +12,7 @@ var EtcdDiskKind = &Kind{
 	StarvedOf:  []Resource{DiskIO},
 	Uses:       []Use{{Fault: Device}},
 	Each:       true,
+	ChangedBy:  []Thing{Machine},
 	Conditions: []ConditionRule{{Condition: StorageReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what else writes to the disk, and stop it. If nothing does, the disk is failing, or too slow for etcd", Command: "{disk writers}"},

@@ -5,12 +5,13 @@ const EtcdQuorum Name = "etcd-quorum"
 
 // EtcdQuorumKind declares EtcdQuorum.
 var EtcdQuorumKind = &Kind{
-	Name:   EtcdQuorum,
-	Title:  "etcd members run, but do not reach each other",
-	Area:   ControlPlaneArea,
-	Level:  Cluster,
-	RunsOn: EtcdNodes,
-	Uses:   []Use{{Fault: Etcd, AnyNode: true}},
+	Name:      EtcdQuorum,
+	Title:     "etcd members run, but do not reach each other",
+	Area:      ControlPlaneArea,
+	Level:     Cluster,
+	RunsOn:    EtcdNodes,
+	Uses:      []Use{{Fault: Etcd, AnyNode: true}},
+	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which members it knows", Command: "{etcdctl} member list -w table"},
 		{Text: "Read the log of each member that does not answer", Command: "{log etcd}"},

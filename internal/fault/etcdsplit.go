@@ -8,12 +8,13 @@ const SeparateCluster Form = "separate-cluster"
 
 // EtcdSplitKind declares EtcdSplit.
 var EtcdSplitKind = &Kind{
-	Name:    EtcdSplit,
-	Title:   "The members of etcd form separate clusters",
-	Area:    ControlPlaneArea,
-	Level:   Cluster,
-	RunsOn:  EtcdNodes,
-	Reasons: []Form{SeparateCluster},
+	Name:      EtcdSplit,
+	Title:     "The members of etcd form separate clusters",
+	Area:      ControlPlaneArea,
+	Level:     Cluster,
+	RunsOn:    EtcdNodes,
+	Reasons:   []Form{SeparateCluster},
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Count its objects, and compare that with a member of the other cluster", Command: "{etcdctl} get /registry --prefix --keys-only --limit=1 -w fields"},
 		{Text: "Decide which cluster has your data. Take the API servers that use the other one out of service, and out of the load balancer: probably that of {node}"},

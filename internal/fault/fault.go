@@ -45,6 +45,8 @@ type Kind struct {
 	StarvedOf []Resource
 	// Reasons are the forms that say why it fails. No warning and no guess explains them.
 	Reasons []Form
+	// ChangedBy are the things whose changes, and differences between nodes, are shown as hints beside it.
+	ChangedBy []Thing
 
 	Conditions []ConditionRule // the first that matches applies
 	Logs       []Log           // that may say why; the first with an error counts

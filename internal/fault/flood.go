@@ -17,6 +17,7 @@ var FloodKind = &Kind{
 	Uses:        []Use{{Fault: Etcd, AnyNode: true}, {Fault: EtcdQuorum, AnyNode: true}},
 	Reasons:     []Form{OneClient},
 	Each:        true,
+	ChangedBy:   []Thing{APIServerSetup},
 	Placeholder: "USER",
 	Avoid:       "Do not restart the API server: the client moves on to the next one.",
 	Steps: []Step{

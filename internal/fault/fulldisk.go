@@ -17,6 +17,7 @@ var FullDiskKind = &Kind{
 	Level:       Ground,
 	Each:        true,
 	Early:       true,
+	ChangedBy:   []Thing{Machine},
 	Placeholder: "MOUNTPOINT",
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which directories are large", Command: "du -xh --max-depth=3 {subject} | sort -h | tail"},

@@ -11,12 +11,13 @@ const (
 
 // HardwareKind declares Hardware.
 var HardwareKind = &Kind{
-	Name:   Hardware,
-	Title:  "Hardware reports errors",
-	Area:   NodeArea,
-	Level:  Ground,
-	Stalls: true,
-	Each:   true,
+	Name:      Hardware,
+	Title:     "Hardware reports errors",
+	Area:      NodeArea,
+	Level:     Ground,
+	Stalls:    true,
+	Each:      true,
+	ChangedBy: []Thing{Machine},
 	Conditions: []ConditionRule{
 		{Form: Contained, OnWarning: true},
 		// The cluster itself needs no GPU, so an error of one is never critical.

@@ -16,6 +16,7 @@ var HostNetworkKind = &Kind{
 	Level:      Network,
 	Reasons:    []Form{SameAddress},
 	Uses:       []Use{{Fault: Link}, {Fault: MTU}, {Fault: Silent}, {Fault: Agent}},
+	ChangedBy:  []Thing{Sysctls, Addresses},
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look for errors of the network links", Command: "{links}; {kernel log} | grep -i link | tail"},

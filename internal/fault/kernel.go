@@ -15,6 +15,7 @@ var KernelKind = &Kind{
 	Uses:       []Use{{Fault: Device}, {Fault: EtcdDisk}, {Fault: Disk}},
 	Each:       true,
 	Late:       true, // the kernel says so after two minutes
+	ChangedBy:  []Thing{Machine},
 	Conditions: []ConditionRule{
 		// Tasks that hang set no condition: they often wait for a file server.
 		{Condition: KernelReady, SubjectPrefix: "CPU "},

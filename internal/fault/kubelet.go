@@ -13,6 +13,7 @@ var KubeletKind = &Kind{
 	Level:     Cluster,
 	StarvedOf: Resources,
 	Uses:      []Use{{Fault: CRI}},
+	ChangedBy: []Thing{KubeletSetup, InstallerFiles, Credentials},
 	Logs:      []Log{{Program: distro.Kubelet}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Restart it", Command: "{restart kubelet}"},

@@ -14,13 +14,14 @@ const (
 
 // LeaseKind declares Lease.
 var LeaseKind = &Kind{
-	Name:    Lease,
-	Title:   "The node is not ready",
-	Area:    NodeArea,
-	Level:   Cluster,
-	Reasons: []Form{Deleted},
-	Uses:    []Use{{Fault: Kubelet}, {Fault: Overlay}, {Fault: Resolver}, {Fault: APIServer, AnyNode: true}},
-	Logs:    []Log{{Program: distro.Kubelet, Forms: []Form{""}, Topics: []string{"lease", "node status", "register", "certificate"}}},
+	Name:      Lease,
+	Title:     "The node is not ready",
+	Area:      NodeArea,
+	Level:     Cluster,
+	Reasons:   []Form{Deleted},
+	Uses:      []Use{{Fault: Kubelet}, {Fault: Overlay}, {Fault: Resolver}, {Fault: APIServer, AnyNode: true}},
+	ChangedBy: []Thing{Machine},
+	Logs:      []Log{{Program: distro.Kubelet, Forms: []Form{""}, Topics: []string{"lease", "node status", "register", "certificate"}}},
 	Steps: []Step{
 		{On: Kubectl, Text: "See what the API knows of {node}", Command: "kubectl describe node {node}"},
 		{On: FaultyNode, Text: "See what the kubelet logs", Command: "{log kubelet}"},

@@ -15,6 +15,7 @@ var LinkKind = &Kind{
 	Area:       NetworkArea,
 	Level:      Ground,
 	Each:       true,
+	ChangedBy:  []Thing{Sysctls, Addresses},
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look at the link, then at its cable and the port at the other end", Command: "{links}; {kernel log} | grep -i link | tail"},

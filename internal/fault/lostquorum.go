@@ -5,13 +5,14 @@ const LostQuorum Name = "lost-quorum"
 
 // LostQuorumKind declares LostQuorum.
 var LostQuorumKind = &Kind{
-	Name:   LostQuorum,
-	Title:  "etcd has lost its quorum because too many members are down",
-	Area:   ControlPlaneArea,
-	Check:  "etcd",
-	Level:  Cluster,
-	Shared: true,
-	Steps:  startEtcd,
+	Name:      LostQuorum,
+	Title:     "etcd has lost its quorum because too many members are down",
+	Area:      ControlPlaneArea,
+	Check:     "etcd",
+	Level:     Cluster,
+	Shared:    true,
+	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
+	Steps:     startEtcd,
 	Forms: map[Form]Variant{
 		Hangs: {Steps: restartEtcd},
 	},

@@ -13,12 +13,13 @@ const (
 
 // MeshKind declares Mesh.
 var MeshKind = &Kind{
-	Name:    Mesh,
-	Title:   "An agent is not connected to all others",
-	Area:    OtherArea,
-	Level:   Network,
-	Reasons: []Form{SameName, InvalidKeys, OtherKey},
-	Uses:    []Use{{Fault: HostNetwork}},
+	Name:      Mesh,
+	Title:     "An agent is not connected to all others",
+	Area:      OtherArea,
+	Level:     Network,
+	Reasons:   []Form{SameName, InvalidKeys, OtherKey},
+	Uses:      []Use{{Fault: HostNetwork}},
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{Text: "Check --mesh.join of the agent on {node}: it has to name another node"},
 		{On: FaultyNode, Text: "Look for a firewall rule on TCP 7997, and on TCP and UDP 7996", Command: "{firewall} | grep -E '799[67]'"},

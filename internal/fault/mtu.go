@@ -10,6 +10,7 @@ var MTUKind = &Kind{
 	Area:       NetworkArea,
 	Level:      Network,
 	Uses:       []Use{{Fault: Link}},
+	ChangedBy:  []Thing{NetworkPluginSetup, Sysctls, Addresses, InstallerFiles},
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{

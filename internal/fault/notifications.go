@@ -8,12 +8,13 @@ const ToKubernetes Form = "to-kubernetes"
 
 // NotificationsKind declares Notifications. Its warnings break nothing, so they are no cause and send no message.
 var NotificationsKind = &Kind{
-	Name:  Notifications,
-	Title: "Notifications do not arrive",
-	Area:  OtherArea,
-	Level: Ground, // on a higher level it would count as an effect, and turn another warning into a cause
-	Each:  true,
-	Early: true,
+	Name:      Notifications,
+	Title:     "Notifications do not arrive",
+	Area:      OtherArea,
+	Level:     Ground, // on a higher level it would count as an effect, and turn another warning into a cause
+	Each:      true,
+	Early:     true,
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: OneFaultyNode, Text: "See what the receiver answers. The warning ends when it accepts a message", Command: "grapevine test-message"},
 	},

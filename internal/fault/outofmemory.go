@@ -12,6 +12,7 @@ var OutOfMemoryKind = &Kind{
 	StarvedOf: []Resource{Memory},
 	Stalls:    true,
 	Each:      true,
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what uses most memory", Command: "systemd-cgtop -m -n 1"},
 		{On: Kubectl, Text: "It shows the UID of a pod. Find its name", Command: "kubectl get pods -A -o custom-columns=UID:.metadata.uid,POD:.metadata.name"},

@@ -19,6 +19,7 @@ var OverlayKind = &Kind{
 	Area:       NetworkArea,
 	Level:      Cluster,
 	Uses:       []Use{{Fault: HostNetwork}},
+	ChangedBy:  []Thing{NetworkPluginSetup, Sysctls, Addresses, InstallerFiles},
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Logs:       []Log{{PodsOf: Overlay}, {Program: distro.Runtime, Forms: []Form{NoPlugin}, Topics: []string{"cni config"}}},
 	Steps: []Step{

@@ -18,6 +18,7 @@ var PodsKind = &Kind{
 	Uses:        []Use{{Fault: Kubelet}, {Fault: APIServer, AnyNode: true}, {Fault: Service}},
 	Each:        true,
 	Late:        true,
+	ChangedBy:   []Thing{OtherManifests},
 	Placeholder: "NAMESPACE/POD",
 	Logs:        []Log{{SubjectPod: true, Forms: []Form{"", Crashes}}},
 	Steps: []Step{

@@ -24,12 +24,13 @@ var listWaitingPods = Step{
 
 // PodStartKind declares PodStart. It sets no condition, because a new node often has the same plugin, subnet or setting.
 var PodStartKind = &Kind{
-	Name:    PodStart,
-	Title:   "New pods do not start",
-	Area:    NodeArea,
-	Level:   Cluster,
-	Reasons: []Form{NoPodNetwork, NoPodAddresses},
-	Uses:    []Use{{Fault: CRI}, {Fault: Kubelet}, {Fault: Lease}, {Fault: Overlay}, {Fault: APIServer, AnyNode: true}},
+	Name:      PodStart,
+	Title:     "New pods do not start",
+	Area:      NodeArea,
+	Level:     Cluster,
+	Reasons:   []Form{NoPodNetwork, NoPodAddresses},
+	Uses:      []Use{{Fault: CRI}, {Fault: Kubelet}, {Fault: Lease}, {Fault: Overlay}, {Fault: APIServer, AnyNode: true}},
+	ChangedBy: []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles},
 	Logs: []Log{
 		{Program: distro.Runtime, Forms: []Form{NoSandbox, NoPodNetwork, NoPodAddresses}, Topics: []string{"runpodsandbox"}},
 		{Program: distro.Kubelet, Forms: []Form{NoSandbox, PodsUnprepared}, Topics: []string{"sandbox", "cgroup", "kube-api-access", "network is not ready"}},

@@ -13,6 +13,7 @@ var PodStorageKind = &Kind{
 	Level:       Cluster,
 	Uses:        []Use{{Fault: Kubelet}, {Fault: Lease}, {Fault: Disk}},
 	Each:        true,
+	ChangedBy:   []Thing{KubeletSetup, InstallerFiles},
 	Placeholder: "STORAGE",
 	Logs:        []Log{{Program: distro.Kubelet, Topics: []string{"kubernetes.io/csi", "kubernetes.io/nfs", "kubernetes.io/iscsi", "kubernetes.io/fc"}}},
 	Steps: []Step{

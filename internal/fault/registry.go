@@ -11,6 +11,7 @@ var RegistryKind = &Kind{
 	Level:       Outside,
 	Uses:        []Use{{Fault: Resolver}},
 	Each:        true,
+	ChangedBy:   []Thing{RuntimeSetup, ResolverFiles, InstallerFiles},
 	Placeholder: "REGISTRY",
 	Steps: []Step{
 		{On: FaultyNode, Text: "See whether it answers. The status 401 is normal without credentials", Command: "curl -m 10 -sSI https://{subject}/v2/"},

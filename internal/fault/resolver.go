@@ -11,12 +11,13 @@ const (
 
 // ResolverKind declares Resolver.
 var ResolverKind = &Kind{
-	Name:   Resolver,
-	Title:  "The name servers of nodes do not answer",
-	Area:   NetworkArea,
-	Level:  Outside,
-	Uses:   []Use{{Fault: HostNetwork}},
-	Shared: true,
+	Name:      Resolver,
+	Title:     "The name servers of nodes do not answer",
+	Area:      NetworkArea,
+	Level:     Outside,
+	Uses:      []Use{{Fault: HostNetwork}},
+	Shared:    true,
+	ChangedBy: []Thing{ResolverFiles},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which servers it asks. Repair them, or configure others", Command: "{read} /etc/resolv.conf"},
 		{On: FaultyNode, Text: "Does a firewall drop the queries?", Command: "{firewall} | grep -w 53"},

@@ -18,6 +18,7 @@ var SchedulingKind = &Kind{
 	ClusterWide: true,
 	Uses:        []Use{{Fault: Tokens, AnyNode: true}},
 	Reasons:     []Form{ClosedNodes, NoFittingNode},
+	ChangedBy:   []Thing{SchedulerSetup, Taints},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which pods wait", Command: "kubectl get pods -A --field-selector spec.nodeName="},
 		{Text: "Provide what the scheduler misses: add nodes, lower the requests of pods, or correct labels and taints"},

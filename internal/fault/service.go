@@ -24,6 +24,7 @@ var ServiceKind = &Kind{
 	Area:       NetworkArea,
 	Level:      Cluster,
 	Uses:       []Use{{Fault: Overlay}, {Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}, {Fault: Lease}},
+	ChangedBy:  []Thing{ServiceProxySetup, Sysctls, Addresses, Credentials},
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Logs: []Log{
 		{Program: distro.KubeProxy, Forms: proxyForms},

@@ -11,6 +11,7 @@ var SilentKind = &Kind{
 	Level:     Network,
 	StarvedOf: Resources,
 	Uses:      []Use{{Fault: Split, AnyNode: true}},
+	ChangedBy: []Thing{Sysctls, Addresses},
 	Steps: []Step{
 		{Text: "Look at {node} from outside: its console, its power, its hypervisor or cloud"},
 		{On: FaultyNode, Text: "It runs? Then look at its network, on its console", Command: "{links}; {routes}"},

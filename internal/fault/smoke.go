@@ -14,11 +14,12 @@ const findWebhook = "kubectl get validatingwebhookconfigurations,mutatingwebhook
 
 // SmokeKind declares Smoke.
 var SmokeKind = &Kind{
-	Name:  Smoke,
-	Title: "New pods do not work",
-	Area:  OtherArea,
-	Level: Top,
-	Uses:  []Use{{Fault: Admission, AnyNode: true}, {Fault: Scheduling, AnyNode: true}},
+	Name:      Smoke,
+	Title:     "New pods do not work",
+	Area:      OtherArea,
+	Level:     Top,
+	Uses:      []Use{{Fault: Admission, AnyNode: true}, {Fault: Scheduling, AnyNode: true}},
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{Text: "Run the test again, and begin with the first step that fails", Command: "grapevine smoke"},
 	},

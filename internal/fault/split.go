@@ -5,11 +5,12 @@ const Split Name = "split"
 
 // SplitKind declares Split.
 var SplitKind = &Kind{
-	Name:  Split,
-	Title: "The network is partitioned",
-	Area:  NetworkArea,
-	Level: Network,
-	Uses:  []Use{{Fault: MTU}},
+	Name:      Split,
+	Title:     "The network is partitioned",
+	Area:      NetworkArea,
+	Level:     Network,
+	Uses:      []Use{{Fault: MTU}},
+	ChangedBy: []Thing{Sysctls, Addresses},
 	Steps: []Step{
 		{Text: "Log in to a node of the other side and ask there", Command: "grapevine status"},
 		{Text: "It answers? Then find where packets stop between the two sides", Command: "tracepath -n ADDRESS"},

@@ -30,6 +30,7 @@ var SystemKind = &Kind{
 	Each:      true,
 	Early:     true,
 	Late:      true,
+	ChangedBy: []Thing{Sysctls},
 	Logs:      []Log{{Unit: string(UnitBlank), Forms: []Form{FailedService}}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what is short, and what has failed", Command: "head /proc/pressure/*; systemctl --no-pager --state=failed,auto-restart"},

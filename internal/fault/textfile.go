@@ -9,6 +9,7 @@ var TextfileKind = &Kind{
 	Title:       "A text file has no current metrics",
 	Area:        OtherArea,
 	Level:       Top,
+	ChangedBy:   []Thing{Machine},
 	Placeholder: "FILE",
 	Steps: []Step{
 		{Text: "On {node}, look at the job that writes {subject}: its file is old, or has no valid metrics"},

@@ -12,12 +12,13 @@ const (
 
 // TokensKind declares Tokens.
 var TokensKind = &Kind{
-	Name:    Tokens,
-	Title:   "Tokens of service accounts are refused",
-	Area:    ControlPlaneArea,
-	Level:   Cluster,
-	Reasons: []Form{RefusedTokens},
-	Logs:    []Log{{Program: distro.APIServer, Topics: []string{"token"}}},
+	Name:      Tokens,
+	Title:     "Tokens of service accounts are refused",
+	Area:      ControlPlaneArea,
+	Level:     Cluster,
+	Reasons:   []Form{RefusedTokens},
+	ChangedBy: []Thing{APIServerSetup, Credentials},
+	Logs:      []Log{{Program: distro.APIServer, Topics: []string{"token"}}},
 	Steps: []Step{
 		{On: Server, Text: "Restore the earlier key and issuer of service accounts on each API server. To keep new ones, add the old ones with a second --service-account-key-file or --service-account-issuer"},
 		{On: Server, Text: "Restart the API server, which reads them at its start", Command: "{restart kube-apiserver}"},

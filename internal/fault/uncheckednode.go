@@ -5,11 +5,12 @@ const UncheckedNode Name = "unchecked-node"
 
 // UncheckedNodeKind declares UncheckedNode. Nothing is known of such a node, so it is neither a cause nor an effect.
 var UncheckedNodeKind = &Kind{
-	Name:  UncheckedNode,
-	Title: "A node is not ready and has no agent",
-	Area:  OtherArea,
-	Level: Ground,
-	Early: true,
+	Name:      UncheckedNode,
+	Title:     "A node is not ready and has no agent",
+	Area:      OtherArea,
+	Level:     Ground,
+	Early:     true,
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which nodes are not ready", Command: "kubectl get nodes -o wide"},
 		{Text: "Look at such a node from outside: its console, its power, its hypervisor or cloud"},
