@@ -108,16 +108,6 @@ systemctl start docker`
 	return err
 }
 
-// typing returns a function whose results are steps of a fault: commands that somebody types on a node.
-func (c *cluster) typing(ctx context.Context) func(node, command string) func() error {
-	return func(node, command string) func() error {
-		return func() error {
-			_, err := c.Node(node).Type(ctx, command)
-			return err
-		}
-	}
-}
-
 // forward returns an address in the network of this program at which the agent of a node answers.
 func (c *cluster) forward(t *testing.T, node string) string {
 	target, err := url.Parse(agentURL)

@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,26 +9,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/need"
 )
 
-// document updates the row of a fault in the first table of docs/faults.md.
-func document(all []fault, measured fault, r result) error {
-	var names []string
-	for _, f := range all {
-		names = append(names, f.name)
-	}
-	row := fmt.Sprintf("| %s | %s | %s | %s | %s | %d |\n",
-		measured.name,
-		measured.injected,
-		r.secondsToCause(measured),
-		cmp.Or(strings.ReplaceAll(strings.Join(r.falseCauses, ", "), "|", " "), "none"), // | would end the column
-		r.secondsToClear(measured),
-		r.pages,
-	)
-	return replaceRow(names, measured.name, row)
-}
-
-// replaceRow updates a row in the table of docs/faults.md that has as many columns. The other rows keep their
-// measurements, and get the order of names.
-func replaceRow(names []string, measured, newRow string) error {
+// document updates the row of a fault in the table of docs/faults.md that has as many columns. The other rows keep their
+// measurements, and get the order of all.
+func document(all []fault, measured fault, measurements []string) error {
+	newRow := fmt.Sprintf("| %s | %s | %s |\n", measured.Name, measured.Injected, strings.Join(measurements, " | "))
 	root, err := need.Root()
 	if err != nil {
 		return err
@@ -50,10 +33,10 @@ func replaceRow(names []string, measured, newRow string) error {
 		name, _, _ := strings.Cut(strings.TrimPrefix(row, "| "), " |")
 		rows[name] = row
 	}
-	rows[measured] = newRow
+	rows[measured.Name] = newRow
 	newRows := ""
-	for _, name := range names {
-		newRows += rows[name]
+	for _, f := range all {
+		newRows += rows[f.Name]
 	}
 	return os.WriteFile(file, []byte(beforeRows+endOfHeader+newRows+"\n"+afterRows), 0o644)
 }

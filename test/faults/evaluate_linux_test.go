@@ -13,7 +13,7 @@ import (
 func TestEvaluate(t *testing.T) {
 	const healed = 50 * time.Second
 	noFault := fault{}
-	withCause := fault{cause: []string{"disk"}, inject: func() error { return nil }}
+	withCause := fault{Cause: []string{"disk"}, Inject: script{typed("cp-1", "true")}}
 	// answers returns one sample for each second of a fault.
 	answers := func(answer func(second int) sample) []sample {
 		var samples []sample
@@ -102,7 +102,7 @@ func TestEvaluate(t *testing.T) {
 
 // Another problem of the same subject does not name a fault that has a reason.
 func TestReasonOfFault(t *testing.T) {
-	fullDatabase := fault{cause: []string{`\|etcd\|`}, reason: "of its database quota"}
+	fullDatabase := fault{Cause: []string{`\|etcd\|`}, Reason: "of its database quota"}
 	for reason, want := range map[string]bool{
 		"uses 100 % of its database quota": true,
 		"took 1.2 s to read a key":         false,

@@ -37,19 +37,18 @@ func (c *cluster) testHealthyOverlay(t *testing.T) {
 // testHarmlessApplications lets teams make their own mistakes and wait for their own work, all at the same time.
 func (c *cluster) testHarmlessApplications(t *testing.T) {
 	ctx := context.WithoutCancel(t.Context()) // also for the cleanup
-	typed := c.typing(ctx)
 	c.enableConditions(t)
 	c.startRegistry(t)
-	script, err := os.ReadFile("testdata/harmless.sh")
+	mistakes, err := os.ReadFile("testdata/harmless.sh")
 	must(t, err)
 	t.Cleanup(func() {
 		must(t, errors.Join(
-			typed(c.first, "kubectl delete namespace team-a team-b --wait=false; kubectl delete networkpolicy default-deny")(),
+			c.do(ctx, typed(c.first, "kubectl delete namespace team-a team-b --wait=false; kubectl delete networkpolicy default-deny")),
 			machine.TypeOnEach(ctx, c.Nodes, "crictl rmi "+kubeadm.AppsRegistry+"/large:1; nft delete table ip isolation"),
 		))
 	})
 	c.expectNoAlarm(t, "harmless-applications", func() error {
-		return errors.Join(c.denyByDefault(ctx), typed(c.first, "registry="+kubeadm.AppsRegistry+"\n"+string(script))())
+		return errors.Join(c.denyByDefault(ctx), c.do(ctx, typed(c.first, "registry="+kubeadm.AppsRegistry+"\n"+string(mistakes))))
 	})
 }
 
@@ -75,23 +74,17 @@ add rule ip isolation forward ip saddr { `+pods+` } counter drop'`)
 
 // testAutoscaler removes node-3 as the cluster autoscaler does. Later, a node with that name and no state joins.
 func (c *cluster) testAutoscaler(t *testing.T) {
-	typed := c.typing(t.Context())
 	node := c.Node("node-3")
-	wait := func(d time.Duration) func() error {
-		return func() error {
-			time.Sleep(d)
-			return nil
-		}
-	}
-	steps := []func() error{
+	wait := func(d time.Duration) action { return change(func(*cluster) { time.Sleep(d) }) }
+	steps := script{
 		typed(c.first, "kubectl taint node node-3 ToBeDeletedByClusterAutoscaler=$(date +%s):NoSchedule"),
 		typed(c.first, "kubectl delete pods --all-namespaces --selector=pod-template-hash --field-selector=spec.nodeName=node-3"),
 		wait(5 * time.Second),
-		node.PowerOff,
+		parseAction("power-off", node.Name),
 		wait(10 * time.Second), // until the cloud controller notices it
 		typed(c.first, "kubectl delete node node-3"),
 		wait(time.Minute),
-		func() error {
+		func(context.Context, *cluster, string) error {
 			// Unlike a real machine, this one keeps its rules and interfaces while it is switched off.
 			_, err := node.Host.Run(t.Context(), "nft", "delete", "table", "ip", "kube-proxy")
 			return errors.Join(
@@ -108,13 +101,7 @@ func (c *cluster) testAutoscaler(t *testing.T) {
 		wait(30 * time.Second),
 	}
 	c.enableConditions(t)
-	c.expectNoAlarm(t, "harmless-autoscaler", func() error {
-		var errs []error
-		for _, step := range steps { // all of them, so that the next tests have the node
-			errs = append(errs, step())
-		}
-		return errors.Join(errs...)
-	})
+	c.expectNoAlarm(t, "harmless-autoscaler", func() error { return c.do(t.Context(), steps...) })
 }
 
 // enableConditions changes the values of the chart until the end of the test.
@@ -124,7 +111,7 @@ func (c *cluster) enableConditions(t *testing.T) {
 	const allAtOnce = "--set=updateStrategy.rollingUpdate.maxUnavailable=100%"
 	t.Cleanup(func() { must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce)) })
 	must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce, withConditions))
-	must(t, c.typing(ctx)(c.first, "kubectl wait nodes --all --for=condition=NetworkingReady --timeout="+patience.String())())
+	must(t, c.do(ctx, typed(c.first, "kubectl wait nodes --all --for=condition=NetworkingReady --timeout="+patience.String())))
 }
 
 // expectNoAlarm fails the test for each cause, notification and false node condition while work runs.
@@ -151,7 +138,7 @@ func (c *cluster) expectNoAlarm(t *testing.T, name string, work func() error) {
 				continue
 			}
 			if node == c.observer || len(status.Causes) > 0 {
-				saveAnswer(t, dir, time.Since(began), text)
+				must(t, saveAnswer(dir, time.Since(began), text))
 			}
 			for _, cause := range status.Causes {
 				reportOnce(cause.ID, node+" names a cause: "+cause.Text)

@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,22 +13,20 @@ import (
 )
 
 // withoutFaults has a cluster in which nothing happens, and one in which operators do their usual work.
-func (c *cluster) withoutFaults(ctx context.Context) []fault {
-	idle := fault{name: "healthy", injected: "nothing, for " + text.Duration(*healthyDuration), hold: *healthyDuration}
-	return []fault{idle, c.drain(ctx), c.usualLife(ctx, *routineDuration)}
+func (c *cluster) withoutFaults() []fault {
+	idle := fault{Name: "healthy", Injected: "nothing, for " + text.Duration(*healthyDuration), Hold: *healthyDuration}
+	return []fault{idle, drain(), c.usualLife(*routineDuration)}
 }
 
 // drain takes a node out of service and puts it back. Only busy processors explain a finding meanwhile.
-func (c *cluster) drain(ctx context.Context) fault {
-	const script = drainNode + " && sleep 60 && kubectl uncordon node-1 && sleep 15"
-	typed := c.typing(ctx)
+func drain() fault {
 	known := &explanations{}
 	return fault{
-		name:         "node-drained",
-		injected:     "node-1 is drained for maintenance, and then used again",
+		Name:         "node-drained",
+		Injected:     "node-1 is drained for maintenance, and then used again",
+		Inject:       script{explainBusyTimes(known, typed("cp-1", "drain node-1; sleep 60; kubectl uncordon node-1; sleep 15"))},
+		Heal:         script{typed("cp-1", "kubectl uncordon node-1")}, // in case the drain has failed
 		explanations: known,
-		inject:       func() error { return c.explainBusyTimes(ctx, known, typed("cp-1", script)) },
-		heal:         typed("cp-1", "kubectl uncordon node-1"), // in case the drain has failed
 	}
 }
 
@@ -41,7 +38,7 @@ const recoveryTimeout = 4 * time.Minute
 // if that takes too long: a fault in an unhealthy cluster measures nothing.
 func (c *cluster) awaitHealthy(t *testing.T, f fault) {
 	t.Helper()
-	strict := f.inject == nil
+	strict := f.Inject == nil
 	deadline := time.Now().Add(recoveryTimeout)
 	for {
 		_, status, err := c.queryStatus(t.Context(), "cp-1")
@@ -63,7 +60,7 @@ func (c *cluster) awaitHealthy(t *testing.T, f fault) {
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("the cluster has not been healthy for %v, so %s is not injected:\n%s",
-				recoveryTimeout, f.name, strings.Join(complaints, "\n"))
+				recoveryTimeout, f.Name, strings.Join(complaints, "\n"))
 		}
 		time.Sleep(time.Second)
 	}

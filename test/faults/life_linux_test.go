@@ -33,7 +33,6 @@ END`
 const (
 	createDeployment = "kubectl create deployment web --replicas=20 --image=$(kubectl get daemonset workload --output=jsonpath='{..image}')"
 	awaitDeployment  = "kubectl rollout status deployment web --timeout=5m"
-	drainNode        = "kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data --force --timeout=3m"
 )
 
 // renewCertificates also restarts the static pods that use them, as the runbook says.
@@ -44,12 +43,12 @@ systemctl restart kubelet`
 // testRenewCertificates renews all certificates of the control plane of a node. The agents go on with the new ones.
 func (c *cluster) testRenewCertificates(t *testing.T) {
 	awaitServer := "until kubectl --server=https://" + c.Node("cp-1").Address + ":6443 get --raw=/readyz; do sleep 1; done"
-	must(t, c.typing(t.Context())("cp-1", renewCertificates+"\ncp /etc/kubernetes/admin.conf .kube/config\n"+awaitServer)())
+	must(t, c.do(t.Context(), typed("cp-1", renewCertificates+"\ncp /etc/kubernetes/admin.conf .kube/config\n"+awaitServer)))
 	c.AwaitRepaired(t)
 }
 
 // restartScheduler also restarts the kubelet, as the advice does. Else the kubelet would wait longer after each restart.
-const restartScheduler = "crictl stop $(crictl ps -q --name '^kube-scheduler$'); systemctl restart kubelet"
+const restartScheduler = "stop_container kube-scheduler; systemctl restart kubelet"
 
 // restartedControlPlane are the findings that are true while the control plane of cp-3 restarts.
 var restartedControlPlane = []string{
@@ -62,7 +61,7 @@ var restartedControlPlane = []string{
 // task is something that operators do in a healthy cluster.
 type task struct {
 	name string
-	do   func() error
+	do   action
 	// trueFindings are those about what the task stops for a moment: see explanation.findings.
 	trueFindings []string
 	// restartedPods are findings about pods that the task restarts. They are true for restartWindow.
@@ -87,55 +86,57 @@ func (t task) explain(began, ended time.Time) []explanation {
 }
 
 // usualLife begins with an upgrade of the agents, and then repeats the routine of operators.
-func (c *cluster) usualLife(ctx context.Context, duration time.Duration) fault {
+func (c *cluster) usualLife(duration time.Duration) fault {
 	upgrade := task{
 		name: "upgrade the agents",
-		do:   func() error { return c.UpgradeGrapevine(ctx, "deploy/helm/grapevine", values) },
+		do: func(ctx context.Context, c *cluster, _ string) error {
+			return c.UpgradeGrapevine(ctx, "deploy/helm/grapevine", values)
+		},
 		trueFindings: []string{
 			`\|clock\|kernel`, // the machines have no time service, and the older agents are not told to ignore that
 			`\|host-network\|\S+ unknown: .* nothing listens on its echo port`, // while the agent there is replaced
 		},
 	}
 	known := &explanations{}
+	live := func(ctx context.Context, c *cluster, _ string) error { return c.live(ctx, upgrade, duration, known) }
 	return fault{
-		name: "usual-life",
-		injected: fmt.Sprintf("an upgrade of the agents from %s, then jobs, deployments, a drained node, renewed certificates, "+
+		Name: "usual-life",
+		Injected: fmt.Sprintf("an upgrade of the agents from %s, then jobs, deployments, a drained node, renewed certificates, "+
 			"and restarts of a static pod, a kubelet and all agents, again and again for %s", released.Latest, text.Duration(duration)),
+		Inject:       script{explainBusyTimes(known, live)},
+		Hold:         duration,
 		explanations: known,
-		prepare:      c.installReleased,
-		hold:         duration,
-		inject: func() error {
-			return c.explainBusyTimes(ctx, known, func() error { return c.live(ctx, upgrade, duration, known) })
-		},
+		setUp:        c.installReleased,
 	}
 }
 
 // explainBusyTimes does some work, and adds to known when the processors are busy meanwhile.
-func (c *cluster) explainBusyTimes(ctx context.Context, known *explanations, work func() error) error {
-	watching, stopWatching := context.WithCancel(ctx)
-	watched := make(chan error, 1)
-	var busyTime time.Duration
-	go func() {
-		watched <- watchProcessors(watching, func(now time.Time) {
-			known.add(explainBusyProcessors(now))
-			busyTime += busyInterval
-		})
-	}()
-	err := work()
-	stopWatching()
-	err = errors.Join(err, <-watched)
-	c.test.Logf("the processors were busy for %s", text.Duration(busyTime))
-	return err
+func explainBusyTimes(known *explanations, work action) action {
+	return func(ctx context.Context, c *cluster, shellOptions string) error {
+		watching, stopWatching := context.WithCancel(ctx)
+		watched := make(chan error, 1)
+		var busyTime time.Duration
+		go func() {
+			watched <- watchProcessors(watching, func(now time.Time) {
+				known.add(explainBusyProcessors(now))
+				busyTime += busyInterval
+			})
+		}()
+		err := work(ctx, c, shellOptions)
+		stopWatching()
+		err = errors.Join(err, <-watched)
+		c.test.Logf("the processors were busy for %s", text.Duration(busyTime))
+		return err
+	}
 }
 
 // routine has the tasks that are repeated. After the last one the cluster is as before the first.
-func (c *cluster) routine(ctx context.Context) []task {
-	typed := c.typing(ctx)
+func routine() []task {
 	return []task{
 		{name: "run a job", do: typed("cp-1", createJob)},
 		{name: "create a deployment", do: typed("cp-1", createDeployment+" && "+awaitDeployment)},
 		{name: "replace its pods", do: typed("cp-1", "kubectl rollout restart deployment web && "+awaitDeployment)},
-		{name: "drain node-1", do: typed("cp-1", drainNode)},
+		{name: "drain node-1", do: typed("cp-1", "drain node-1")},
 		{name: "use node-1 again", do: typed("cp-1", "kubectl uncordon node-1")},
 		{name: "delete the deployment", do: typed("cp-1", "kubectl delete deployment web")},
 		{
@@ -151,7 +152,7 @@ func (c *cluster) routine(ctx context.Context) []task {
 			restartedPods: []string{`^cp-2\|pods\|kube-system/kube-scheduler-cp-2 `},
 		},
 		{name: "restart the kubelet of node-2", do: typed("node-2", "systemctl restart kubelet"), trueFindings: []string{`^node-2\|kubelet\|`}},
-		{name: "replace all agents", do: typed("cp-1", restartAgents)},
+		{name: "replace all agents", do: typed("cp-1", "restart_agents")},
 	}
 }
 
@@ -174,13 +175,13 @@ func (c *cluster) installReleased(t *testing.T) {
 func (c *cluster) live(ctx context.Context, first task, duration time.Duration, known *explanations) error {
 	logsRead := time.Now()
 	end := time.Now().Add(duration)
-	if err := c.do(first, known); err != nil {
+	if err := c.doTask(ctx, first, known); err != nil {
 		return err
 	}
 	for time.Now().Before(end) {
-		for _, next := range c.routine(ctx) {
+		for _, next := range routine() {
 			time.Sleep(taskPause)
-			if err := c.do(next, known); err != nil {
+			if err := c.doTask(ctx, next, known); err != nil {
 				return err
 			}
 		}
@@ -197,10 +198,10 @@ func (c *cluster) live(ctx context.Context, first task, duration time.Duration, 
 	return nil
 }
 
-func (c *cluster) do(next task, known *explanations) error {
+func (c *cluster) doTask(ctx context.Context, next task, known *explanations) error {
 	began := time.Now()
 	c.test.Logf("%s: %s", began.Format(time.TimeOnly), next.name)
-	err := next.do()
+	err := c.do(ctx, next.do)
 	known.add(next.explain(began, time.Now())...)
 	return err
 }

@@ -46,12 +46,14 @@ func (c *cluster) runMatching(t *testing.T, pattern *regexp.Regexp) {
 	}
 	run("healthy-overlay", c.testHealthyOverlay)
 	run("harmless-applications", c.testHarmlessApplications)
-	all, err := readScenarios()
+	all, err := readFaults("reasons")
 	if err != nil {
 		t.Error(err)
 	}
-	for _, s := range all {
-		run(s.Name, func(t *testing.T) { c.testScenario(t, s, all) })
+	for _, f := range all {
+		if pattern.MatchString(f.Name) {
+			c.run(t, f, all)
+		}
 	}
 	run("harmless-autoscaler", c.testAutoscaler)
 }
@@ -100,12 +102,4 @@ func (c *cluster) awaitRecovery(t *testing.T) (remaining []string) {
 	}
 	t.Errorf("the cluster is not healthy before this test:\n%s", c.readScreen(t))
 	return remaining
-}
-
-// readScreen returns what grapevine status shows in a small terminal of the observer.
-func (c *cluster) readScreen(t *testing.T) string {
-	const status = "script --quiet --command 'stty cols 80 rows 24; TERM=xterm NO_COLOR=1 grapevine status' /dev/null"
-	screen, err := c.Node(c.observer).Type(t.Context(), status)
-	must(t, err)
-	return strings.ReplaceAll(screen, "\r", "")
 }

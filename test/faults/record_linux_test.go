@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,11 +23,16 @@ const clearTimeout = 100 * time.Second
 type recording struct {
 	fault    fault
 	knownIDs []string // of complaints from before the fault
+	dir      string
 	began    time.Time
 
+	healed      time.Duration // when the fault was ended, since it began
+	timeToClear time.Duration // see result
+
 	mu       sync.Mutex
-	samples  map[string][]sample // by node, oldest first
-	findings []finding           // only of a fault with explanations, oldest first
+	samples  map[string][]sample          // by node, oldest first
+	causes   map[string][]diagnosis.Cause // by node: the new ones in its latest answer; none if it does not answer
+	findings []finding                    // only of a fault with explanations, oldest first
 }
 
 // sample is the answer of an agent.
@@ -40,58 +44,67 @@ type sample struct {
 	problems    []string      // all results that are not OK, see describe
 }
 
-// record injects a fault and ends it. Meanwhile, it records the answers of all agents, until
-// they are clear or clearTimeout has passed. dir gets truth.json, which describes the fault,
-// tNN.json, the answer of the first node after NN seconds, and from-NODE/ with the answers of the others.
-func (c *cluster) record(t *testing.T, dir string, f fault) result {
-	must(t, os.RemoveAll(dir))
-	must(t, os.MkdirAll(dir, 0o755))
-	inbox := c.startAlerting(t)
+// record injects a fault, and ends it when hold returns. Meanwhile, it records the answers of all agents. For a fault of
+// the first table it continues until they are clear, or clearTimeout has passed. The directory of the fault gets
+// truth.json, which describes it, tNN.json, the answer of the first node after NN seconds, and from-NODE/ with the answers
+// of the others.
+func (c *cluster) record(t *testing.T, f fault, hold func(*recording)) *recording {
 	_, before, err := c.queryStatus(t.Context(), c.first)
 	must(t, err)
-
-	t.Log(f.injected)
-	rec := &recording{fault: f, knownIDs: complaintIDs(before), began: time.Now(), samples: map[string][]sample{}}
+	t.Log(f.Injected)
+	rec := &recording{
+		fault:    f,
+		knownIDs: complaintIDs(before),
+		dir:      createRecordingDir(t, f.Name),
+		began:    time.Now(),
+		samples:  map[string][]sample{},
+		causes:   map[string][]diagnosis.Cause{},
+	}
+	var polling sync.WaitGroup
+	defer polling.Wait()
 	ctx, stopPolling := context.WithCancel(t.Context())
 	defer stopPolling()
-	var polling sync.WaitGroup
 	for node := range c.clients {
-		nodeDir := dir
+		nodeDir := rec.dir
 		if node != c.first {
-			nodeDir = filepath.Join(dir, "from-"+node)
+			nodeDir = filepath.Join(rec.dir, "from-"+node)
 			must(t, os.Mkdir(nodeDir, 0o755))
 		}
 		polling.Go(func() { c.poll(ctx, rec, node, nodeDir) })
 	}
-	if f.inject != nil {
-		if err := f.inject(); err != nil {
-			t.Errorf("injecting the fault: %v", err)
-		}
+	c.injectAndEnd(t, rec, hold)
+	if f.Screen == "" {
+		rec.timeToClear = rec.awaitClear(rec.healed, len(c.clients))
 	}
-	hold := cmp.Or(f.hold, 50*time.Second)
-	time.Sleep(time.Until(rec.began.Add(hold)))
-	healed := time.Since(rec.began)
-	if err := c.end(t, f); err != nil {
-		t.Errorf("ending the fault: %v", err)
-	}
-	timeToClear := rec.awaitClear(healed, len(c.clients))
-	stopPolling()
-	polling.Wait()
+	return rec
+}
 
-	if rec.hasSmokeProblem() {
-		c.smokeDisturbed = rec.began.Add(healed)
+func (c *cluster) injectAndEnd(t *testing.T, rec *recording, hold func(*recording)) {
+	defer func() { // also if hold ends the test
+		rec.healed = time.Since(rec.began)
+		if err := rec.writeTruth(); err != nil {
+			t.Error(err)
+		}
+		if err := c.end(t, rec.fault); err != nil {
+			t.Errorf("ending the fault: %v", err)
+		}
+	}()
+	if err := c.inject(t.Context(), rec.fault.Inject); err != nil {
+		t.Errorf("injecting the fault: %v", err)
 	}
-	must(t, rec.writeTruth(dir, healed))
-	r := rec.evaluate(t, healed)
-	r.timeToClear = timeToClear
-	pages := pageSummaries(inbox)
-	r.pages = len(pages)
-	if len(pages) > 1 {
-		t.Logf("pages: %q", pages)
-	}
-	t.Logf("scenario=%s named=%t seconds_to_cause=%s false_causes=%q seconds_to_clear=%s pages=%d",
-		f.name, r.timeToCause > 0, r.secondsToCause(f), strings.Join(r.falseCauses, ", "), r.secondsToClear(f), r.pages)
-	return r
+	hold(rec)
+}
+
+func createRecordingDir(t *testing.T, name string) string {
+	dir := filepath.Join(*out, name)
+	must(t, os.RemoveAll(dir))
+	must(t, os.MkdirAll(dir, 0o755))
+	return dir
+}
+
+// saveAnswer writes a file for grapevine status --from.
+func saveAnswer(dir string, after time.Duration, text string) error {
+	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("t%02.0f.json", after.Seconds())), []byte(text), 0o644)
 }
 
 // startAlerting starts a Prometheus that scrapes the observer, and an Alertmanager.
@@ -115,27 +128,44 @@ func pageSummaries(inbox *real.Inbox) []string {
 	return summaries
 }
 
-// poll asks an agent every second, and writes an answer to dir every five seconds.
+// poll asks an agent every second, and writes some of the answers to dir.
 func (c *cluster) poll(ctx context.Context, rec *recording, node, dir string) {
-	const writeInterval = 5 * time.Second
+	writeInterval := 5 * time.Second
+	if rec.fault.Screen != "" { // it may be over after a few seconds
+		writeInterval = time.Second
+	}
 	nextWrite := writeInterval
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for ctx.Err() == nil {
-		text, status, err := c.queryStatus(ctx, node)
-		if err == nil {
-			now := time.Since(rec.began)
-			rec.add(node, now, status)
-			rec.addFindings(now, status)
-			if now >= nextWrite {
-				rounded := now.Truncate(writeInterval)
-				name := fmt.Sprintf("t%02.0f.json", rounded.Seconds())
-				_ = os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644)
-				nextWrite = rounded + writeInterval
-			}
+	for ; ctx.Err() == nil; <-tick.C {
+		text, status, err := c.queryAnswer(ctx, node)
+		if err != nil {
+			rec.setCauses(node, nil)
+			continue
 		}
-		<-tick.C
+		now := time.Since(rec.began)
+		if now >= nextWrite {
+			rounded := now.Truncate(writeInterval)
+			_ = saveAnswer(dir, rounded, text)
+			nextWrite = rounded + writeInterval
+		}
+		rec.setCauses(node, status.Causes)
+		addProblemsOfCauses(status)
+		rec.add(node, now, status)
+		rec.addFindings(now, status)
 	}
+}
+
+func (rec *recording) setCauses(node string, causes []diagnosis.Cause) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.causes[node] = slices.DeleteFunc(slices.Clone(causes), func(cause diagnosis.Cause) bool { return rec.isKnown(cause.ID) })
+}
+
+func (rec *recording) latestCauses(node string) []diagnosis.Cause {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	return slices.Clone(rec.causes[node])
 }
 
 // add evaluates an answer and keeps the result.
@@ -211,17 +241,19 @@ func (rec *recording) isClear(healed time.Duration, agents int) bool {
 }
 
 // writeTruth describes the fault for agent/diagnosis/evaluate.
-func (rec *recording) writeTruth(dir string, healed time.Duration) error {
+func (rec *recording) writeTruth() error {
 	truth, err := json.MarshalIndent(map[string]any{
-		"name":                 rec.fault.name,
-		"injected":             rec.fault.injected,
-		"cause":                rec.fault.cause,
-		"reason":               rec.fault.reason,
+		"name":                 rec.fault.Name,
+		"injected":             rec.fault.Injected,
+		"cause":                rec.fault.Cause,
+		"reason":               rec.fault.Reason,
+		"id":                   rec.fault.ID,
+		"node":                 rec.fault.Node,
 		"began":                rec.began.UTC(),
-		"healed_after_seconds": healed.Seconds(),
+		"healed_after_seconds": rec.healed.Seconds(),
 	}, "", "  ")
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, "truth.json"), truth, 0o644)
+	return os.WriteFile(filepath.Join(rec.dir, "truth.json"), truth, 0o644)
 }

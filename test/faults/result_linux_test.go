@@ -1,14 +1,14 @@
 package faults
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 )
 
 // falseCauseTolerance is how long an agent may name an effect as the cause, until it has
@@ -28,6 +28,25 @@ type result struct {
 	pages       int
 }
 
+// measure holds a fault for a fixed time, while Prometheus watches the cluster.
+func (c *cluster) measure(t *testing.T, f fault) result {
+	inbox := c.startAlerting(t)
+	rec := c.record(t, f, func(rec *recording) { time.Sleep(time.Until(rec.began.Add(cmp.Or(f.Hold, 50*time.Second)))) })
+	if rec.hasSmokeProblem() {
+		c.smokeDisturbed = rec.began.Add(rec.healed)
+	}
+	r := rec.evaluate(t, rec.healed)
+	r.timeToClear = rec.timeToClear
+	pages := pageSummaries(inbox)
+	r.pages = len(pages)
+	if len(pages) > 1 {
+		t.Logf("pages: %q", pages)
+	}
+	t.Logf("scenario=%s named=%t seconds_to_cause=%s false_causes=%q seconds_to_clear=%s pages=%d",
+		f.Name, r.timeToCause > 0, r.secondsToCause(f), strings.Join(r.falseCauses, ", "), r.secondsToClear(f), r.pages)
+	return r
+}
+
 // evaluate returns a result without timeToClear and pages.
 func (rec *recording) evaluate(t *testing.T, healed time.Duration) result {
 	if rec.fault.explanations != nil {
@@ -42,12 +61,12 @@ func (rec *recording) evaluate(t *testing.T, healed time.Duration) result {
 		}
 		timeToCause, ok := findTimeToCause(samples)
 		r.timeToCause = max(r.timeToCause, timeToCause)
-		if !ok && len(rec.fault.cause) > 0 {
+		if !ok && len(rec.fault.Cause) > 0 {
 			t.Logf("%s has never named the cause first", node)
 			allNameFault = false
 		}
 		r.addFalseCauses(t, node, samples)
-		if rec.fault.inject == nil {
+		if rec.fault.Inject == nil {
 			r.addChangedResults(t, samples)
 		}
 	}
@@ -117,13 +136,6 @@ func withoutReason(problem string) string {
 	return status
 }
 
-// isNamedBy reports whether one of the problems of a group names the fault.
-func (f fault) isNamedBy(group diagnosis.Group) bool {
-	return slices.ContainsFunc(group.Problems(), func(p diagnosis.Problem) bool {
-		return matchesAny(f.cause, p.Node+"|"+p.Check+"|"+p.Subject) && strings.Contains(p.Reason, f.reason)
-	})
-}
-
 // matchesAny reports whether one of the regular expressions matches a text.
 func matchesAny(patterns []string, text string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
@@ -133,7 +145,7 @@ func matchesAny(patterns []string, text string) bool {
 
 // complaint says why the test of a fault fails. It is empty if the test succeeds.
 func (r *result) complaint(f fault) string {
-	hasCause := len(f.cause) > 0
+	hasCause := len(f.Cause) > 0
 	maxPages := 0
 	if hasCause {
 		maxPages = 1
@@ -149,24 +161,32 @@ func (r *result) complaint(f fault) string {
 	return ""
 }
 
-// secondsToCause is the text for the documentation.
-func (r *result) secondsToCause(f fault) string {
-	switch {
-	case len(f.cause) == 0:
-		return "–"
-	case r.timeToCause == 0:
-		return "never"
-	}
-	return fmt.Sprintf("%.0f", r.timeToCause.Seconds())
+// columns returns the measurements for the documentation.
+func (r *result) columns(f fault) []string {
+	falseCauses := strings.ReplaceAll(strings.Join(r.falseCauses, ", "), "|", " ") // | would end the column
+	return []string{r.secondsToCause(f), cmp.Or(falseCauses, "none"), r.secondsToClear(f), strconv.Itoa(r.pages)}
 }
 
-// secondsToClear is the text for the documentation.
+func (r *result) secondsToCause(f fault) string {
+	if len(f.Cause) == 0 {
+		return "–"
+	}
+	return seconds(r.timeToCause)
+}
+
 func (r *result) secondsToClear(f fault) string {
 	switch {
-	case f.inject == nil || f.explanations != nil:
+	case f.Inject == nil || f.explanations != nil:
 		return "–"
 	case r.timeToClear == 0:
-		return fmt.Sprintf("> %.0f", clearTimeout.Seconds())
+		return "> " + seconds(clearTimeout)
 	}
-	return fmt.Sprintf("%.0f", r.timeToClear.Seconds())
+	return seconds(r.timeToClear)
+}
+
+func seconds(d time.Duration) string {
+	if d == 0 {
+		return "never"
+	}
+	return fmt.Sprintf("%.0f", d.Seconds())
 }

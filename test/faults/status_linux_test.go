@@ -12,14 +12,18 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors"
 )
 
-// queryStatus is queryAnswer for callers that need the problems of each cause. The response does not say which
-// those are. The same diagnosis of the same problems adds that.
+// queryStatus is queryAnswer for callers that need the problems of each cause.
 func (c *cluster) queryStatus(ctx context.Context, node string) (text string, status *diagnosis.Status, err error) {
 	text, status, err = c.queryAnswer(ctx, node)
 	if err == nil {
-		diagnosis.New(collectors.Faults()).Diagnose(status)
+		addProblemsOfCauses(status)
 	}
 	return text, status, err
+}
+
+// addProblemsOfCauses repeats the diagnosis, because a response does not say which problems belong to a cause.
+func addProblemsOfCauses(status *diagnosis.Status) {
+	diagnosis.New(collectors.Faults()).Diagnose(status)
 }
 
 // queryAnswer asks the agent of a node for its status, from that node. It returns the response

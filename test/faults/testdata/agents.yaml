@@ -1,0 +1,31 @@
+# The faults of the agents themselves. The type fault explains the fields.
+# If an earlier fault has restarted an agent, the kubelet waits before it starts the same pod again. A new pod starts at once.
+
+- name: agent-killed
+  injected: the agent of node-1 is killed, and the kubelet starts it again
+  prepare: {cp-1: delete_agent_pod node-1, node-1: await_probes}
+  inject: {node-1: pkill -KILL -x grapevine}
+
+- name: agent-hangs
+  injected: SIGSTOP to the agent of node-1
+  id: ^agent
+  cause: ['^node-1\|silent']
+  inject: {node-1: pkill -STOP -x grapevine}
+
+- name: agent-storage-lost
+  injected: the agent of node-2 loses all that it has stored, is killed, and gets a new pod
+  inject:
+    node-2: rm -r /var/lib/grapevine/* || true; pkill -KILL -x grapevine # the agent may write a file meanwhile
+    cp-1: delete_agent_pod node-2
+
+- name: agents-restarted
+  injected: all agents are replaced, one after the other
+  inject: {cp-1: restart_agents}
+
+- name: agents-alone
+  injected: all agents are killed and start again while no etcd member runs
+  cause: ['\|etcd\|']
+  inject:
+    cp-1 cp-2 cp-3: stop_static_pod etcd
+    cp-1 cp-2 cp-3 node-1 node-2 node-3: pkill -KILL -x grapevine
+  after: {whether etcd.yaml is there: {cp-1 cp-2 cp-3: start_etcd}}
