@@ -13,6 +13,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // agentURL is the address of the agent on its own node.
@@ -40,8 +41,8 @@ type cluster struct {
 // startCluster starts disks in memory, so that they are only as slow as a fault makes them, and then the cluster.
 func startCluster(t *testing.T) *cluster {
 	memory, err := os.MkdirTemp("/dev/shm", "grapevine-faults-") //nolint:usetesting // t.TempDir is on a disk
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(memory)) })
+	try.Must(t, err)
+	t.Cleanup(func() { try.Must(t, os.RemoveAll(memory)) })
 	c := &cluster{test: t}
 	c.etcdDisk = startSlowDisk(t, memory)
 	c.fileServer = startSlowDisk(t, memory)
@@ -55,8 +56,8 @@ func startCluster(t *testing.T) *cluster {
 		ControlPlanes: 3, Workers: 3, Programs: []string{"grapevine-skew", "chronyd", "chronyc"}, Disks: disks,
 	})
 	c.watch(c.Nodes, "node-3")
-	must(t, c.startDocker(t.Context()))
-	must(t, c.InstallGrapevine(t.Context(), values))
+	try.Must(t, c.startDocker(t.Context()))
+	try.Must(t, c.InstallGrapevine(t.Context(), values))
 	machine.AwaitHealthy(t, c.Nodes)
 	return c
 }
@@ -74,16 +75,16 @@ func (c *cluster) watch(nodes []*machine.Machine, observer string) {
 
 func startSlowDisk(t *testing.T, dir string) *real.SlowDisk {
 	disk, err := real.StartSlowDisk(dir)
-	must(t, err)
-	t.Cleanup(func() { must(t, disk.Stop()) })
+	try.Must(t, err)
+	t.Cleanup(func() { try.Must(t, disk.Stop()) })
 	return disk
 }
 
 // startLoopDisk returns the directory of a disk that can be full.
 func startLoopDisk(t *testing.T, dir string, size int64) string {
 	disk, err := real.StartLoopDisk(dir, size)
-	must(t, err)
-	t.Cleanup(func() { must(t, disk.Stop()) })
+	try.Must(t, err)
+	t.Cleanup(func() { try.Must(t, disk.Stop()) })
 	return disk.Dir
 }
 
@@ -111,7 +112,7 @@ systemctl start docker`
 // forward returns an address in the network of this program at which the agent of a node answers.
 func (c *cluster) forward(t *testing.T, node string) string {
 	target, err := url.Parse(agentURL)
-	must(t, err)
+	try.Must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = c.clients[node].Transport
 	server := httptest.NewServer(proxy)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // minSlowRequest is the time for a read from which on the check etcd warns.
@@ -81,7 +83,7 @@ func TestParseSlowRequests(t *testing.T) {
 2026-12-27T13:23:58.1Z stderr F {"ts":"2026-12-27T13:23:58Z","msg":"apply request took too long","took":"1.5s"}
 `
 	got, err := parseSlowRequests("cp-1", lines)
-	must(t, err)
+	try.Must(t, err)
 	want := []slowRequest{{node: "cp-1", ended: time.Date(2026, 12, 27, 13, 23, 58, 0, time.UTC), took: 1500 * time.Millisecond}}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 var (
@@ -21,7 +22,7 @@ var (
 func TestFaults(t *testing.T) {
 	need.Target(t, "faults", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "haproxy", "arping")
 	inFiles, err := readFaults(faultFiles...)
-	must(t, err)
+	try.Must(t, err)
 	c := startCluster(t)
 	inThisCluster := slices.Concat(c.withoutFaults(), inFiles) // first, because agents report for minutes what a fault has restarted
 	inOtherClusters := c.inOtherClusters(t)
@@ -56,16 +57,16 @@ func (c *cluster) run(t *testing.T, f fault, all []fault) {
 		if f.setUp != nil {
 			f.setUp(t)
 		}
-		must(t, c.inject(t.Context(), f.Prepare))
+		try.Must(t, c.inject(t.Context(), f.Prepare))
 		switch {
 		case f.onlyTestsAdvice():
-			must(t, c.inject(t.Context(), f.Inject))
-			must(t, c.end(t, f))
+			try.Must(t, c.inject(t.Context(), f.Inject))
+			try.Must(t, c.end(t, f))
 		case f.Screen != "":
-			must(t, document(all, f, c.lookForReason(t, f)))
+			try.Must(t, document(all, f, c.lookForReason(t, f)))
 		default:
 			r := c.measure(t, f)
-			must(t, document(all, f, r.columns(f)))
+			try.Must(t, document(all, f, r.columns(f)))
 			complaint = r.complaint(f)
 		}
 		if f.hasOperator() && f.ID != "" {
@@ -91,12 +92,5 @@ func (c *cluster) awaitReady(t *testing.T, f fault) {
 		c.awaitRecovery(t)
 	default:
 		c.awaitHealthy(t, f)
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

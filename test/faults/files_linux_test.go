@@ -11,11 +11,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func readAllFaults(t *testing.T) []fault {
 	all, err := readFaults(slices.Concat(faultFiles, []string{"single", "reasons"})...)
-	must(t, err)
+	try.Must(t, err)
 	return all
 }
 
@@ -62,10 +64,10 @@ func readStepTexts(t *testing.T, patterns ...string) []string {
 	var texts []string
 	for _, pattern := range patterns {
 		paths, err := filepath.Glob("../../" + pattern)
-		must(t, err)
+		try.Must(t, err)
 		for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
 			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
-			must(t, err)
+			try.Must(t, err)
 			for node := range ast.Preorder(file) {
 				texts = append(texts, stringsOfText(node)...)
 			}

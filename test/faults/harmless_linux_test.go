@@ -11,6 +11,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // withConditions lets the agents set node conditions almost at once.
@@ -25,13 +26,13 @@ const falseCondition = `\wReady=False`
 // testHealthyOverlay also verifies that the cluster has the network that the other tests are meant for.
 func (c *cluster) testHealthyOverlay(t *testing.T) {
 	const usesOverlay = "ip route | grep 'dev vxlan0' && nft list chain ip kube-proxy services"
-	must(t, machine.TypeOnEach(t.Context(), c.Nodes, usesOverlay))
+	try.Must(t, machine.TypeOnEach(t.Context(), c.Nodes, usesOverlay))
 	c.expectNoAlarm(t, "healthy-overlay", func() error {
 		time.Sleep(*healthyDuration)
 		return nil
 	})
 	_, err := c.Node(c.observer).Type(t.Context(), "grapevine status") // exits with 0
-	must(t, err)
+	try.Must(t, err)
 }
 
 // testHarmlessApplications lets teams make their own mistakes and wait for their own work, all at the same time.
@@ -40,9 +41,9 @@ func (c *cluster) testHarmlessApplications(t *testing.T) {
 	c.enableConditions(t)
 	c.startRegistry(t)
 	mistakes, err := os.ReadFile("testdata/harmless.sh")
-	must(t, err)
+	try.Must(t, err)
 	t.Cleanup(func() {
-		must(t, errors.Join(
+		try.Must(t, errors.Join(
 			c.do(ctx, typed(c.first, "kubectl delete namespace team-a team-b --wait=false; kubectl delete networkpolicy default-deny")),
 			machine.TypeOnEach(ctx, c.Nodes, "crictl rmi "+kubeadm.AppsRegistry+"/large:1; nft delete table ip isolation"),
 		))
@@ -109,9 +110,9 @@ func (c *cluster) enableConditions(t *testing.T) {
 	ctx := context.WithoutCancel(t.Context())
 	const chart = "deploy/helm/grapevine"
 	const allAtOnce = "--set=updateStrategy.rollingUpdate.maxUnavailable=100%"
-	t.Cleanup(func() { must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce)) })
-	must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce, withConditions))
-	must(t, c.do(ctx, typed(c.first, "kubectl wait nodes --all --for=condition=NetworkingReady --timeout="+patience.String())))
+	t.Cleanup(func() { try.Must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce)) })
+	try.Must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce, withConditions))
+	try.Must(t, c.do(ctx, typed(c.first, "kubectl wait nodes --all --for=condition=NetworkingReady --timeout="+patience.String())))
 }
 
 // expectNoAlarm fails the test for each cause, notification and false node condition while work runs.
@@ -138,7 +139,7 @@ func (c *cluster) expectNoAlarm(t *testing.T, name string, work func() error) {
 				continue
 			}
 			if node == c.observer || len(status.Causes) > 0 {
-				must(t, saveAnswer(dir, time.Since(began), text))
+				try.Must(t, saveAnswer(dir, time.Since(began), text))
 			}
 			for _, cause := range status.Causes {
 				reportOnce(cause.ID, node+" names a cause: "+cause.Text)
@@ -156,5 +157,5 @@ func (c *cluster) expectNoAlarm(t *testing.T, name string, work func() error) {
 		t.Errorf("a notification was sent: %+v", notification)
 	}
 	t.Logf("scenario=%s seconds=%s recording=%s\n%s", name, seconds(time.Since(began)), dir, c.readScreen(t))
-	must(t, <-done)
+	try.Must(t, <-done)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/text"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/released"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // createJob creates a job that ends by itself, on any node.
@@ -43,7 +44,7 @@ systemctl restart kubelet`
 // testRenewCertificates renews all certificates of the control plane of a node. The agents go on with the new ones.
 func (c *cluster) testRenewCertificates(t *testing.T) {
 	awaitServer := "until kubectl --server=https://" + c.Node("cp-1").Address + ":6443 get --raw=/readyz; do sleep 1; done"
-	must(t, c.do(t.Context(), typed("cp-1", renewCertificates+"\ncp /etc/kubernetes/admin.conf .kube/config\n"+awaitServer)))
+	try.Must(t, c.do(t.Context(), typed("cp-1", renewCertificates+"\ncp /etc/kubernetes/admin.conf .kube/config\n"+awaitServer)))
 	c.AwaitRepaired(t)
 }
 
@@ -160,10 +161,10 @@ func routine() []task {
 func (c *cluster) installReleased(t *testing.T) {
 	older := released.BuildVersion(t, released.Latest)
 	image, err := exec.CommandContext(t.Context(), older.Program, "image", "--name="+containers.Repository+":"+released.Latest).Output()
-	must(t, err)
-	must(t, machine.OnEach(c.Nodes, func(n *machine.Machine) error { return n.WriteFile("/root/image.tar", string(image)) }))
-	must(t, machine.TypeOnEach(t.Context(), c.Nodes, "ctr -n k8s.io images import image.tar && rm image.tar"))
-	must(t, c.UpgradeGrapevine(t.Context(), older.Chart, "--set=image.tag="+released.Latest))
+	try.Must(t, err)
+	try.Must(t, machine.OnEach(c.Nodes, func(n *machine.Machine) error { return n.WriteFile("/root/image.tar", string(image)) }))
+	try.Must(t, machine.TypeOnEach(t.Context(), c.Nodes, "ctr -n k8s.io images import image.tar && rm image.tar"))
+	try.Must(t, c.UpgradeGrapevine(t.Context(), older.Chart, "--set=image.tag="+released.Latest))
 	machine.AwaitHealthy(t, c.Nodes)
 	c.ExpectVersion(t, released.Latest)
 	if t.Failed() {

@@ -9,12 +9,13 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/k3s"
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/machine"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // inOtherClusters returns the faults that replace the cluster with three control plane nodes.
 func (c *cluster) inOtherClusters(t *testing.T) []fault {
 	faults, err := readFaults("single")
-	must(t, err)
+	try.Must(t, err)
 	for i := range faults {
 		faults[i].setUp = c.useSingleControlPlane
 		faults[i].replacesCluster = true
@@ -27,13 +28,13 @@ func (c *cluster) useSingleControlPlane(t *testing.T) {
 	if c.Balancer == nil {
 		return
 	}
-	must(t, machine.OnEach(c.Nodes, (*machine.Machine).PowerOff))
+	try.Must(t, machine.OnEach(c.Nodes, (*machine.Machine).PowerOff))
 	single, err := kubeadm.Start(c.test.Context(), kubeadm.Options{Workers: 2})
-	must(t, err)
-	c.test.Cleanup(func() { must(c.test, single.Stop()) })
+	try.Must(t, err)
+	c.test.Cleanup(func() { try.Must(c.test, single.Stop()) })
 	c.Cluster = single
 	c.watch(c.Nodes, "node-2")
-	must(t, c.InstallGrapevine(t.Context()))
+	try.Must(t, c.InstallGrapevine(t.Context()))
 	machine.AwaitHealthy(t, c.Nodes)
 }
 
@@ -64,12 +65,12 @@ func (c *cluster) stopK3sWorker() fault {
 
 // replaceByK3s switches off all nodes, and watches a new cluster instead. It returns the worker of that cluster.
 func (c *cluster) replaceByK3s(t *testing.T) *machine.Machine {
-	must(t, machine.OnEach(c.Nodes, (*machine.Machine).PowerOff))
+	try.Must(t, machine.OnEach(c.Nodes, (*machine.Machine).PowerOff))
 	site, err := k3s.Start(t.Context(), k3s.Options{Workers: 1})
-	must(t, err)
-	t.Cleanup(func() { must(t, site.Stop()) })
+	try.Must(t, err)
+	t.Cleanup(func() { try.Must(t, site.Stop()) })
 	cluster := site.Clusters[0]
-	must(t, cluster.InstallGrapevine(t.Context()))
+	try.Must(t, cluster.InstallGrapevine(t.Context()))
 	nodes := cluster.Machines()
 	machine.AwaitHealthy(t, nodes)
 	nodes[0].Await(t, "that all nodes have started", func(s *diagnosis.Status) bool { // until then, their problems are excused

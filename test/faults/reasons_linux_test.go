@@ -11,6 +11,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 var (
@@ -26,7 +27,7 @@ func TestReasons(t *testing.T) {
 	need.Target(t, "reasons", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "script")
 	c := &cluster{test: t, Cluster: kubeadm.NeedCluster(t, kubeadm.Options{Workers: 3, Network: kubeadm.Overlay})}
 	c.watch(c.Nodes, "node-2")
-	must(t, c.InstallGrapevine(t.Context(), ignoreClock))
+	try.Must(t, c.InstallGrapevine(t.Context(), ignoreClock))
 	if *commands != "" {
 		c.followCommands(t)
 		return
@@ -61,7 +62,7 @@ func (c *cluster) runMatching(t *testing.T, pattern *regexp.Regexp) {
 // followCommands keeps the cluster running while a developer changes the agents and the scenarios.
 func (c *cluster) followCommands(t *testing.T) {
 	file, err := os.Open(*commands)
-	must(t, err)
+	try.Must(t, err)
 	defer file.Close()
 	const prompt = `Type a regular expression of faults, "replace" to install bin/grapevine and the chart again, or "quit".`
 	t.Log(prompt)
@@ -75,13 +76,13 @@ func (c *cluster) followCommands(t *testing.T) {
 		case line == "quit":
 			return
 		case line == "replace":
-			t.Run("replace", func(t *testing.T) { must(t, c.ReplaceGrapevine(t.Context(), ignoreClock)) })
+			t.Run("replace", func(t *testing.T) { try.Must(t, c.ReplaceGrapevine(t.Context(), ignoreClock)) })
 		case line != "":
 			c.runMatching(t, pattern)
 		}
 		t.Log(prompt)
 	}
-	must(t, lines.Err())
+	try.Must(t, lines.Err())
 }
 
 // awaitRecovery waits until the cluster is healthy. If that takes too long, it reports an error and lets the test

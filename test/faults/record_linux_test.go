@@ -14,6 +14,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // clearTimeout is how long a recording continues after the end of the fault.
@@ -50,7 +51,7 @@ type sample struct {
 // of the others.
 func (c *cluster) record(t *testing.T, f fault, hold func(*recording)) *recording {
 	_, before, err := c.queryStatus(t.Context(), c.first)
-	must(t, err)
+	try.Must(t, err)
 	t.Log(f.Injected)
 	rec := &recording{
 		fault:    f,
@@ -68,7 +69,7 @@ func (c *cluster) record(t *testing.T, f fault, hold func(*recording)) *recordin
 		nodeDir := rec.dir
 		if node != c.first {
 			nodeDir = filepath.Join(rec.dir, "from-"+node)
-			must(t, os.Mkdir(nodeDir, 0o755))
+			try.Must(t, os.Mkdir(nodeDir, 0o755))
 		}
 		polling.Go(func() { c.poll(ctx, rec, node, nodeDir) })
 	}
@@ -97,8 +98,8 @@ func (c *cluster) injectAndEnd(t *testing.T, rec *recording, hold func(*recordin
 
 func createRecordingDir(t *testing.T, name string) string {
 	dir := filepath.Join(*out, name)
-	must(t, os.RemoveAll(dir))
-	must(t, os.MkdirAll(dir, 0o755))
+	try.Must(t, os.RemoveAll(dir))
+	try.Must(t, os.MkdirAll(dir, 0o755))
 	return dir
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // pullSeconds is how long the download of the large image takes.
@@ -25,15 +26,15 @@ const pullSeconds = 140
 // startRegistry serves the image large:1, as slowly as if it were large.
 func (c *cluster) startRegistry(t *testing.T) {
 	path, err := real.WritePauseImage(t.Context(), t.TempDir())
-	must(t, err)
+	try.Must(t, err)
 	image, err := tarball.ImageFromPath(path, nil)
-	must(t, err)
+	try.Must(t, err)
 	manifest, err := image.Manifest()
-	must(t, err)
+	try.Must(t, err)
 	layer := manifest.Layers[0]
 
 	var listener net.Listener
-	must(t, c.Site.Gateway.Do(func() (err error) {
+	try.Must(t, c.Site.Gateway.Do(func() (err error) {
 		listener, err = net.Listen("tcp", kubeadm.AppsRegistry)
 		return err
 	}))
@@ -45,11 +46,11 @@ func (c *cluster) startRegistry(t *testing.T) {
 		images.ServeHTTP(w, r)
 	})}
 	go func() { _ = server.Serve(listener) }() // ends with Close
-	t.Cleanup(func() { must(t, server.Close()) })
+	t.Cleanup(func() { try.Must(t, server.Close()) })
 
 	tag, err := name.NewTag(kubeadm.AppsRegistry+"/large:1", name.Insecure)
-	must(t, err)
-	must(t, remote.Write(tag, image, remote.WithTransport(c.clients[c.first].Transport)))
+	try.Must(t, err)
+	try.Must(t, remote.Write(tag, image, remote.WithTransport(c.clients[c.first].Transport)))
 }
 
 type slowWriter struct {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // observation is what the agents have said about a fault, since the end of its injection. A time of 0 means never.
@@ -27,7 +28,7 @@ func (c *cluster) lookForReason(t *testing.T, f fault) []string {
 	c.record(t, f, func(rec *recording) {
 		o = c.observe(t, rec)
 		screen := c.readScreen(t)
-		must(t, os.WriteFile(filepath.Join(rec.dir, "screen.txt"), []byte(screen), 0o644))
+		try.Must(t, os.WriteFile(filepath.Join(rec.dir, "screen.txt"), []byte(screen), 0o644))
 		t.Logf("scenario=%s seconds_to_cause=%s seconds_to_reason=%s recording=%s\n%s",
 			f.Name, seconds(o.timeToCause), seconds(o.timeToReason), rec.dir, screen)
 		if _, changes, _ := strings.Cut(screen, "\nChanged "); !strings.Contains(changes, f.Changed) {
@@ -87,7 +88,7 @@ func (f fault) isFirstOf(causes []diagnosis.Cause) bool {
 func (c *cluster) expectSameCause(t *testing.T, f fault) {
 	for began := time.Now(); time.Since(began) < f.Stays; time.Sleep(time.Second) {
 		_, status, err := c.queryAnswer(t.Context(), c.observer)
-		must(t, err)
+		try.Must(t, err)
 		if !f.isFirstOf(status.Causes) {
 			t.Errorf("the cause has changed:\n%s", c.readScreen(t))
 			return
@@ -99,6 +100,6 @@ func (c *cluster) expectSameCause(t *testing.T, f fault) {
 func (c *cluster) readScreen(t *testing.T) string {
 	const status = "script --quiet --command 'stty cols 80 rows 24; TERM=xterm NO_COLOR=1 grapevine status' /dev/null"
 	screen, err := c.Node(c.observer).Type(t.Context(), status)
-	must(t, err)
+	try.Must(t, err)
 	return strings.ReplaceAll(screen, "\r", "")
 }
