@@ -1,13 +1,13 @@
 package store
 
 import (
-	"fmt"
 	"runtime"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/mesh/frame"
+	"github.com/grapevine-mesh/grapevine/test/bench/fleet"
 )
 
 // newCompactExchange returns a node that keeps everything, and a compact peer. Both have
@@ -177,25 +177,30 @@ func heapSize() int {
 	return int(m.HeapAlloc)
 }
 
-// TestMemory limits what a node holds of each other node.
+// TestMemory limits what a node holds of each other node. The nodes have the series and facts of the benchmarks.
 func TestMemory(t *testing.T) {
+	const nodes = 200
 	for _, test := range []struct {
 		name     string
-		nodes    int
 		compact  bool
 		maxBytes int // for each node
 	}{
-		{name: "complete", nodes: 100, maxBytes: 15_000},
-		{name: "compact", nodes: 500, compact: true, maxBytes: 2000},
+		{name: "complete", maxBytes: 36_000},
+		{name: "compact", compact: true, maxBytes: 8500},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newClock()
+			cluster := fleet.New(nodes)
 			s := newStore(c, "self", nil)
 			s.SetCompact(test.compact)
 			publish(t, s, 0)
 			before := heapSize()
-			for i := range test.nodes {
-				d := publish(t, newStore(c, fmt.Sprintf("node-%04d", i), nil), i)
+			for i := range nodes {
+				snapshot := cluster.Next(i)
+				d, err := newStore(c, snapshot.Node, nil).Publish(snapshot, lease)
+				if err != nil {
+					t.Fatal(err)
+				}
 				if test.compact {
 					f, err := frame.Parse(d.Updates[0].Frame, c.Time)
 					if err != nil {
@@ -206,12 +211,15 @@ func TestMemory(t *testing.T) {
 				mustApply(t, d, s)
 			}
 			s.Digest(false)
-			each := (heapSize() - before) / test.nodes
-			t.Logf("nodes=%d bytes_a_node=%d mb=%.1f", test.nodes, each, float64(each*test.nodes)/1e6)
+			each := (heapSize() - before) / nodes
+			t.Logf("nodes=%d bytes_a_node=%d", nodes, each)
 			if each > test.maxBytes {
 				t.Errorf("each node takes %d bytes", each)
 			}
-			runtime.KeepAlive(s)
+			last := cluster.Next(nodes - 1)
+			if got := len(held(t, s, last.Node).Snapshot.Facts); got != len(last.Facts) {
+				t.Errorf("the store holds %d of the %d facts of %s", got, len(last.Facts), last.Node)
+			}
 		})
 	}
 }
