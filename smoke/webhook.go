@@ -24,8 +24,9 @@ func failedWebhook(err error) string {
 // dryRunTimeout is longer than the 10 s for which the API server waits for a webhook by default.
 const dryRunTimeout = 15 * time.Second
 
-// glance reports whether an admission webhook that does not answer prevents new pods. No other check
-// notices that. Only the node that makes the runs asks, with a dry run, which creates nothing.
+// glance reports whether an admission webhook that does not answer prevents new pods. The check cluster
+// notices that only after something has called the webhook. Only the node that makes the runs asks, with a dry run,
+// which creates nothing.
 func (c *checker) glance(ctx context.Context) (bool, error) {
 	if !c.holdsLease {
 		return false, nil
