@@ -150,7 +150,7 @@ test-release: build $(BIN)/nfpm $(BIN)/cyclonedx-gomod $(BIN)/etcd $(BIN)/etcdct
 	GRAPEVINE_TEST=release $(GO) test -count=1 -v -timeout 1h -run '^TestRelease$$/($(ONLY))' ./test/kubeadm
 
 .PHONY: test-k3s
-test-k3s: k3s-programs ## Run clusters that are shaped like those of k3s (ONLY=healthy HEALTHY=30m)
+test-k3s: k3s-programs ## Run clusters that simulate k3s (ONLY=healthy HEALTHY=30m)
 	GRAPEVINE_TEST=k3s $(GO) test -count=1 -v -timeout 2h -run '^TestK3s$$/($(ONLY))' ./test/k3s -args -healthy=$(or $(HEALTHY),1m)
 
 .PHONY: k3s-programs

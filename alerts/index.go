@@ -44,7 +44,7 @@ func Index() []Section {
 	for _, d := range distro.All {
 		installations = append(installations, d.Name)
 	}
-	add("Installations", installations)
+	add("Distributions", installations)
 	add("Alerts", rest)
 	return index
 }

@@ -16,7 +16,7 @@ import (
 type Coverage struct {
 	Text  string `json:"text"`           // all of it in one line; empty if nothing is left out
 	Gaps  []Gap  `json:"gaps,omitempty"` // what is not checked
-	Muted int    `json:"muted"`          // the number of findings that operators have judged harmless
+	Muted int    `json:"muted"`          // the number of problems that the configuration ignores
 
 	NodesWithoutAgent int             `json:"nodes_without_agent,omitempty"` // how many Nodes of Kubernetes have no agent
 	WithoutAgent      []UncheckedNode `json:"without_agent,omitempty"`       // at most 20 of them

@@ -128,7 +128,7 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	labelsFlag(flags, &cfg.Webhook.Labels, "webhook.label", "NAME=VALUE to add to the alerts in these messages, such as cluster=paris; repeatable.")
 	httpClientFlag(flags, &cfg.Webhook.Client, "webhook.config.file", "File with credentials and TLS for webhooks, in the format of Prometheus' HTTP client configuration.")
 
-	flags.BoolVar(&cfg.Kubernetes.NodeConditions, "kubernetes.node-conditions", false, "Report root causes that lie on this node as conditions of the node in Kubernetes, such as StorageReady. Tools may replace the node for that.")
+	flags.BoolVar(&cfg.Kubernetes.NodeConditions, "kubernetes.node-conditions", false, "Report root causes that are on this node as conditions of the node in Kubernetes, such as StorageReady. Tools may replace the node for that.")
 	durationFlag(flags, &cfg.Kubernetes.ConditionDelay, "kubernetes.node-conditions-after", "5m", "How long a root cause has to last before its condition is False.")
 	flags.BoolVar(&cfg.Kubernetes.Events, "kubernetes.events", false, "Write an event in Kubernetes when a root cause begins or ends. Always on with --kubernetes.node-conditions.")
 

@@ -15,8 +15,8 @@ import (
 
 var (
 	metrics           = check.MetricsOf("cluster")
-	unschedulablePods = metrics.Gauge("unschedulable_pods", "Pods that have fit on no node for 30 s, without batch jobs. Only the agent that asks for the cluster has it.").Share()
-	unavailableAPIs   = metrics.Gauge("unavailable_apis", "Aggregated APIs that are not available. Only the agent that asks for the cluster has it.").Share()
+	unschedulablePods = metrics.Gauge("unschedulable_pods", "Pods that have fit on no node for 30 s, without batch jobs. Only the elected agent has it.").Share()
+	unavailableAPIs   = metrics.Gauge("unavailable_apis", "Aggregated APIs that are not available. Only the elected agent has it.").Share()
 	failingWebhooks   = metrics.Gauge("failing_webhooks", "Admission webhooks that fail all calls of this node's API server.").Share()
 	unreachedKubelets = metrics.Gauge("unreachable_kubelets", "Running kubelets that this node of the control plane does not reach; at most 20.").Share()
 )

@@ -17,7 +17,7 @@ type settings struct {
 	Resolvers     []netip.AddrPort `yaml:"resolvers"`      // of this node; empty: those in /etc/resolv.conf and in the file that the kubelet gives to pods
 	ClusterDNS    []netip.AddrPort `yaml:"cluster_dns"`    // empty: those that the kubelet gives to pods, else the Service
 	ClusterDomain string           `yaml:"cluster_domain"` // empty: that of the kubelet, else cluster.local
-	Kubeconfig    string           `yaml:"kubeconfig"`     // to list the pods of cluster DNS; empty: looked for where kubectl and installers keep them
+	Kubeconfig    string           `yaml:"kubeconfig"`     // to list the pods of cluster DNS; empty: looked for where kubectl and distributions keep them
 
 	// OutsideName is queried from every server; empty: not queried. If it does not resolve, this is a
 	// warning. The default, example.com, is a warning only if another server resolves it: in an

@@ -77,7 +77,7 @@ Other paths:
 | ` + "`GET /measurements?node=NAME`" + ` | the measurements that ` + "`grapevine status NODE`" + ` shows: a JSON list of check, subject and text |
 | ` + "`GET /-/healthy`" + ` | 200 while the agent runs |
 | ` + "`GET /-/ready`" + ` | 200 when the agent can answer for the cluster, otherwise 503 |
-| ` + "`POST /-/reload`" + ` | reads the configuration again. Only allowed on the node itself, like the next one |
+| ` + "`POST /-/reload`" + ` | reads the configuration again. Only allowed on the node itself, like the next two |
 | ` + "`POST /-/forget?node=NAME`" + ` | removes a node that is gone for good |
 | ` + "`POST /-/test-message`" + ` | sends a [test message](notifications.md#send-a-test-message), and lists what each receiver has answered |
 `)

@@ -74,7 +74,7 @@ func faultRunbook(kind *fault.Kind) runbook {
 		dependsOnInstallation = dependsOnInstallation || differsSomewhere(kind, form)
 	}
 	if dependsOnInstallation {
-		caution = append(caution, "The commands are those of kubeadm. `grapevine status` prints those of your installation, which are also in:\n"+linkInstallations(nil))
+		caution = append(caution, "The commands are those of kubeadm. `grapevine status` prints those of your distribution, which are also in:\n"+linkInstallations(nil))
 	}
 	parts["caution"] = strings.Join(caution, "\n")
 	return runbook{name: string(kind.Name), title: kind.Title, blocks: parts}
@@ -130,7 +130,7 @@ func commandsOf(d *distro.Distro) string {
 			fmt.Fprintf(&b, "\netcd has its data in `%s`, and its certificates in `%s`.\n", layout.EtcdData, path.Dir(layout.EtcdCA))
 		}
 	}
-	b.WriteString("\nOther installations: " + linkInstallations(d))
+	b.WriteString("\nOther distributions: " + linkInstallations(d))
 	values := strings.NewReplacer(
 		"{data}", d.UsualDataDir(), "{service}", d.Server.Service, "{runtime}", distro.DefaultRuntime, "{node}", "NODE", "{address}", "ADDRESS")
 	return values.Replace(b.String())

@@ -139,7 +139,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{ include "grapevine.labels" . }}
 ---
-# The agents use the credentials of the kubelet on their node. Where these need a login program, as on
+# The agents use the credentials of the kubelet on their node. Where these need an exec credential plugin, as on
 # EKS, they read the same objects by these rights.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
