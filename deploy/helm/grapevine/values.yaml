@@ -35,7 +35,7 @@ checks:
 # - {check: link, subject: eth1, node: node-1, reason: "no cable"}
 ignore: []
 
-# Root causes that lie on a node become conditions of this node, such as StorageReady=False, and all root causes
+# Root causes that are on a node become conditions of this node, such as StorageReady=False, and all root causes
 # become events. Tools such as MachineHealthCheck and Karpenter can replace nodes by their conditions.
 nodeConditions: false
 events: false # without conditions
