@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -221,19 +220,7 @@ func (n *node) startExporter(ctx context.Context, binary string) error {
 	if err := n.exporter.Start(); err != nil {
 		return err
 	}
-	for {
-		resp, err := http.Get(n.exporterURL + "/")
-		if err == nil {
-			return resp.Body.Close()
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-n.exporter.Done():
-			return fmt.Errorf("node_exporter has ended:\n%s", n.exporter.Log())
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+	return awaitReady(ctx, http.DefaultClient, n.exporter, n.exporterURL+"/")
 }
 
 // stop stops everything that runs. What others depend on is stopped later.

@@ -63,27 +63,21 @@ func (s *server) startPushgateway(ctx context.Context, _ int) error {
 
 // awaitReady waits until url responds with status 200.
 func awaitReady(ctx context.Context, client *http.Client, p *real.Process, url string) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	for {
+	return awaitStart(ctx, p, url+" responds", func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		if err != nil {
 			return err
 		}
-		if resp, err := client.Do(req); err == nil {
-			_ = resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return nil
-			}
+		resp, err := client.Do(req)
+		if err != nil {
+			return err
 		}
-		select {
-		case <-ctx.Done():
-			return errors.New("it does not become ready")
-		case <-p.Done():
-			return fmt.Errorf("it has ended:\n%s", p.Log())
-		case <-time.After(50 * time.Millisecond):
+		_ = resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return errors.New(resp.Status)
 		}
-	}
+		return nil
+	})
 }
 
 // pushAll pushes the latest snapshot of each node as a separate group.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/test/bench/fleet"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // The command serve prints its URL, and its metrics change.
@@ -44,10 +47,7 @@ func TestServe(t *testing.T) {
 	}
 	nodes := fleet.New(20)
 	sums := map[uint64]bool{}
-	for deadline := time.Now().Add(time.Minute); len(sums) < 5; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("only %d different responses", len(sums))
-		}
+	try.Every(10*time.Millisecond).Until(t, "five different responses", func(context.Context) error {
 		resp, err := http.Get(base + "/metrics")
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +58,11 @@ func TestServe(t *testing.T) {
 			t.Fatalf("got %d samples, want %d: %v", got.samples, contentOf(nodes).samples, err)
 		}
 		sums[got.sum] = true
-	}
+		if len(sums) < 5 {
+			return fmt.Errorf("only %d", len(sums))
+		}
+		return nil
+	})
 }
 
 // The check finds responses that are incomplete or old.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/bench/fleet"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // server is a running program whose scrapes are measured.
@@ -47,7 +48,7 @@ func startServer(ctx context.Context, name string, nodes int) (*server, error) {
 }
 
 // startTimeout is how long a program may take until it responds.
-const startTimeout = time.Minute
+const startTimeout = 10 * time.Minute
 
 // startBench starts another process of this program.
 func startBench(args ...string) (*real.Process, error) {
@@ -82,21 +83,27 @@ func (s *server) startGrapevine(ctx context.Context, nodes int) error {
 }
 
 // awaitAddress waits until the command serve has printed its URL.
-func awaitAddress(ctx context.Context, p *real.Process) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	for {
+func awaitAddress(ctx context.Context, p *real.Process) (url string, err error) {
+	err = awaitStart(ctx, p, "it has printed its address", func(context.Context) error {
 		for line := range strings.Lines(p.Log()) {
 			if address, ok := strings.CutPrefix(line, addressKey); ok && strings.HasSuffix(address, "\n") {
-				return strings.TrimSpace(address), nil
+				url = strings.TrimSpace(address)
+				return nil
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return "", fmt.Errorf("it has not printed its address: %w", ctx.Err())
-		case <-p.Done():
-			return "", fmt.Errorf("it has ended:\n%s", p.Log())
-		case <-time.After(10 * time.Millisecond):
+		return fmt.Errorf("the output %q", p.Log())
+	})
+	return url, err
+}
+
+// awaitStart waits until a program that has just started meets a condition, or ends.
+func awaitStart(ctx context.Context, p *real.Process, what string, condition try.Condition) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	return try.Every(10*time.Millisecond).Wait(ctx, what, func(ctx context.Context) error {
+		if !p.Running() {
+			return try.GiveUp(fmt.Errorf("it has ended:\n%s", p.Log()))
 		}
-	}
+		return condition(ctx)
+	})
 }

@@ -3,6 +3,7 @@ package browser
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // Tab is a tab of a browser. The test fails if the page throws an exception, or does something
@@ -81,13 +83,12 @@ func (tab Tab) Wait(expression string) {
 	tab.t.Helper()
 	tab.t.Log(expression)
 	asUser := func(p *runtime.EvaluateParams) { p.UserGesture = new(true) }
-	for tab.Context.Err() == nil {
+	try.Must(tab.t, try.Every(50*time.Millisecond).Wait(tab.Context, expression, func(context.Context) error {
 		// While the page is loading, the expression may cause an error.
-		isTrue, _ := chromedp.Run(tab.Context, chromedp.Evaluate[bool](expression, asUser))
+		isTrue, err := chromedp.Run(tab.Context, chromedp.Evaluate[bool](expression, asUser))
 		if isTrue {
-			return
+			return nil
 		}
-		time.Sleep(50 * time.Millisecond)
-	}
-	tab.t.Fatalf("waiting for this: %v", tab.Context.Err())
+		return errors.Join(errors.New("it is not true"), err)
+	}))
 }

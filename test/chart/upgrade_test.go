@@ -1,7 +1,9 @@
 package chart
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,7 +21,6 @@ const (
 	namespace = "--namespace=monitoring"
 	// pretendedPull is for kubelets of kubemark, which have no images but pretend to pull any.
 	pretendedPull = "--set=image.pullPolicy=IfNotPresent"
-	patience      = 10 * time.Minute
 )
 
 // cluster is a real control plane with kubelets whose container runtime only pretends.
@@ -93,12 +94,12 @@ func (c *cluster) awaitUpgrade(tag string) {
 
 func (c *cluster) await(what string, isDone func() bool) {
 	c.Helper()
-	for end := time.Now().Add(patience); !isDone(); time.Sleep(2 * time.Second) {
-		if time.Now().After(end) {
-			c.Fatalf("timeout: %s:\n%s", what, c.kubectl("", "get", "daemonsets,pods,events", "--output=wide"))
+	try.Every(2*time.Second).Until(c.T, what, func(context.Context) error {
+		if !isDone() {
+			return errors.New(c.kubectl("", "get", "daemonsets,pods,events", "--output=wide"))
 		}
-	}
-	c.Log(what)
+		return nil
+	})
 }
 
 func (c *cluster) agents() (agents appsv1.DaemonSet) {

@@ -2,6 +2,9 @@ package demo
 
 import (
 	"bufio"
+	"context"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -14,6 +17,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestDemo starts the demo, scrapes an agent, kills an etcd member, and has the demo bring it back. After Ctrl-C no
@@ -56,17 +60,22 @@ func TestDemo(t *testing.T) {
 		t.Fatal(err)
 	}
 	member := regexp.MustCompile(`http://\S+\.1:`).FindString(output) + "2379"
-	for isHealthy(member) {
-		time.Sleep(100 * time.Millisecond)
-	}
-	expectWrongFlag(t, keyboard, regexp.MustCompile(`--url=\S+`).FindString(output))
-	for !isHealthy(member) {
-		if _, err := io.WriteString(keyboard, "\n"); err != nil {
-			t.Fatal(err)
+	try.Until(t, "the killed member is down", func(context.Context) error {
+		if checkHealth(member) == nil {
+			return errors.New("it is healthy")
 		}
-		readInstructions(lines)
-		time.Sleep(time.Second)
-	}
+		return nil
+	})
+	expectWrongFlag(t, keyboard, regexp.MustCompile(`--url=\S+`).FindString(output))
+	try.Every(time.Second).Until(t, "the member is healthy again", func(context.Context) error {
+		unhealthy := checkHealth(member)
+		if unhealthy != nil {
+			_, err := io.WriteString(keyboard, "\n")
+			try.Must(t, err)
+			readInstructions(lines)
+		}
+		return unhealthy
+	})
 
 	if err := demo.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
@@ -88,17 +97,14 @@ func expectWrongFlag(t *testing.T, keyboard io.Writer, urlFlag string) {
 	if _, err := io.WriteString(keyboard, "flag\n"); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(3 * time.Minute)
 	for _, command := range []string{"status", "history"} {
-		var output []byte
-		for !strings.Contains(string(output), "on node-1: flag provided but not defined: -quota-bytes") {
-			if time.Now().After(deadline) {
-				t.Errorf("grapevine %s lacks the last error:\n%s", command, output)
-				return
+		try.Every(500*time.Millisecond).Until(t, "grapevine "+command+" has the last error", func(context.Context) error {
+			output, _ := exec.Command(need.Program(t, "grapevine"), command, urlFlag).Output() // the exit code is the status
+			if !strings.Contains(string(output), "on node-1: flag provided but not defined: -quota-bytes") {
+				return fmt.Errorf("the output:\n%s", output)
 			}
-			time.Sleep(500 * time.Millisecond)
-			output, _ = exec.Command(need.Program(t, "grapevine"), command, urlFlag).Output() // the exit code is the status
-		}
+			return nil
+		})
 	}
 }
 
@@ -121,9 +127,12 @@ func get(url string) (string, error) {
 	return string(body), err
 }
 
-func isHealthy(member string) bool {
+func checkHealth(member string) error {
 	health, err := get(member + "/health")
-	return err == nil && strings.Contains(health, "true")
+	if err == nil && !strings.Contains(health, "true") {
+		return errors.New(health)
+	}
+	return err
 }
 
 // findProcesses returns the command lines of the processes that have a text in their environment.

@@ -50,7 +50,7 @@ func TestAPI(t *testing.T) {
 		Address:   "127.0.0.2",
 		ExtraArgs: []string{"--mesh.insecure", "--path.rootfs=" + newControlPlaneFiles(t)},
 	})
-	eventually(t, "the history has a cause", func(ctx context.Context) error {
+	poll.Until(t, "the history has a cause", func(ctx context.Context) error {
 		events, err := requestJSON[[]history.Event](ctx, asked.URL+"/api/v1/history")
 		if err == nil && len(events) < 2 {
 			return fmt.Errorf("it has %+v", events)

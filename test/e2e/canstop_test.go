@@ -26,7 +26,7 @@ func TestCanStop(t *testing.T) {
 	}
 	awaitMetric := func(value float64) {
 		t.Helper()
-		eventually(t, "the metric has the answer", func(ctx context.Context) error {
+		poll.Until(t, "the metric has the answer", func(ctx context.Context) error {
 			return expectGauge(ctx, worker, "grapevine_node_can_stop", labels{"node": "cp-1"}, value)
 		})
 	}

@@ -17,32 +17,11 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
-// eventuallyTimeout is much longer than anything takes, because machines stall.
-const eventuallyTimeout = 10 * time.Minute
-
-// eventually calls check until it returns nil, and fails the test after eventuallyTimeout.
-func eventually(t *testing.T, what string, check func(context.Context) error) {
-	t.Helper()
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(t.Context(), eventuallyTimeout)
-	defer cancel()
-	var lastErr error
-	for ctx.Err() == nil {
-		err := check(ctx)
-		if err == nil {
-			t.Logf("%s: after %.1f s", what, time.Since(began).Seconds())
-			return
-		}
-		// An error from the end of ctx would hide the reason.
-		if ctx.Err() == nil {
-			lastErr = err
-		}
-		time.Sleep(500 * time.Millisecond)
-	}
-	t.Fatalf("not within %v: %s: %v", eventuallyTimeout, what, lastErr)
-}
+// poll is slower than try.Until, because many conditions start a program.
+var poll = try.Every(500 * time.Millisecond)
 
 // labels selects series that have at least these labels.
 type labels map[string]string
@@ -74,7 +53,7 @@ func (l labels) match(metric *dto.Metric) bool {
 // awaitMesh waits until each agent reports all of them as up.
 func awaitMesh(t *testing.T, agents ...*real.Agent) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d agents are one mesh", len(agents)), func(ctx context.Context) error {
+	poll.Until(t, fmt.Sprintf("%d agents are one mesh", len(agents)), func(ctx context.Context) error {
 		for _, a := range agents {
 			for _, b := range agents {
 				if err := expectGauge(ctx, a, "grapevine_node_up", labels{"node": b.Name}, 1); err != nil {

@@ -162,7 +162,7 @@ func TestHelm(t *testing.T) {
 	n := cluster.Nodes[0]
 	pod := strings.TrimSpace(kubectl("-n", "kube-system", "get", "pods",
 		"--field-selector=spec.nodeName="+n.Name, "-l", "app.kubernetes.io/name=grapevine", "-o", "name"))
-	eventually(t, "checks have the same results in the pod and on the node", func(ctx context.Context) error {
+	poll.Until(t, "checks have the same results in the pod and on the node", func(ctx context.Context) error {
 		// Both commands return an error if a result is not OK.
 		output, _ := cluster.Kubectl(ctx, "", "-n", "kube-system", "exec", pod, "--", "/grapevine", "check", "-o", "json")
 		inPod, err := parseResults(output)
@@ -187,12 +187,12 @@ func TestHelm(t *testing.T) {
 		return nil
 	})
 
-	eventually(t, "a smoke test succeeds", func(ctx context.Context) error {
+	poll.Until(t, "a smoke test succeeds", func(ctx context.Context) error {
 		return expectGauge(ctx, agents[0], "grapevine_smoke_success", nil, 1)
 	})
 
 	helm("uninstall", "grapevine", "--wait", helmTimeout)
-	eventually(t, "nothing is left", func(ctx context.Context) error {
+	poll.Until(t, "nothing is left", func(ctx context.Context) error {
 		const kinds = "all,configmaps,secrets,serviceaccounts,clusterroles,clusterrolebindings,roles,priorityclasses,namespaces"
 		objects, err := cluster.Kubectl(ctx, "", "get", kinds, "-A", "-o", "name")
 		if err != nil {

@@ -88,7 +88,7 @@ scrape_configs:
   - {job_name: every, metrics_path: /metrics/local, static_configs: [{targets: [%s]}]}
 `, targets[0], strings.Join(targets, ", ")))
 	pending := readDashboardQueries(t)
-	eventually(t, "all panels of the dashboards have data", func(ctx context.Context) error {
+	poll.Until(t, "all panels of the dashboards have data", func(ctx context.Context) error {
 		for panel, query := range pending {
 			result, err := prometheus.Query(ctx, query)
 			if err != nil {

@@ -54,7 +54,7 @@ func expectAgreement(t *testing.T, version string) {
 
 func awaitDiagnosis(t *testing.T, agent *real.Agent, want string) {
 	t.Helper()
-	eventually(t, agent.Name+" says "+want, func(ctx context.Context) error {
+	poll.Until(t, agent.Name+" says "+want, func(ctx context.Context) error {
 		status, err := requestJSON[diagnosis.Status](ctx, agent.URL+"/api/v1/status")
 		if err != nil {
 			return err

@@ -32,7 +32,7 @@ func TestMeasuredValuesOfAnotherNode(t *testing.T) {
 		Config:    queueConfig,
 		ExtraArgs: []string{"--path.rootfs=" + newControlPlaneFiles(t)},
 	})
-	eventually(t, "the page has the length of the queue", func(ctx context.Context) error {
+	poll.Until(t, "the page has the length of the queue", func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, asked.URL+"/?node=node-2", nil)
 		if err != nil {
 			return err
@@ -52,7 +52,7 @@ func TestMeasuredValuesOfAnotherNode(t *testing.T) {
 		}
 		return err
 	})
-	eventually(t, "grapevine status has it, too", func(context.Context) error {
+	poll.Until(t, "grapevine status has it, too", func(context.Context) error {
 		if output, _ := grapevine(t, "status", "node-2", "--url", asked.URL); !strings.Contains(output, "queue 7 (limit 10)") {
 			return fmt.Errorf("it prints %s", output)
 		}

@@ -58,7 +58,7 @@ func TestNodesOfACluster(t *testing.T) {
 		"host-network": observer.Name,
 		"overlay":      observer.Name,
 	} {
-		eventually(t, check+" is OK", expectStatus(statusOK, broken, check, subject))
+		poll.Until(t, check+" is OK", expectStatus(statusOK, broken, check, subject))
 	}
 	expectSharedSeries(t, observerAgent, broken.Name, 100)
 	expectSharedSeries(t, observerAgent, controlPlaneAgent.Name, 300)
@@ -70,8 +70,8 @@ func TestNodesOfACluster(t *testing.T) {
 	if err := broken.Containerd.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the dead runtime is critical", expectStatus(statusCritical, broken, "cri", runtime))
-	eventually(t, "grapevine status names the node", func(context.Context) error {
+	poll.Until(t, "the dead runtime is critical", expectStatus(statusCritical, broken, "cri", runtime))
+	poll.Until(t, "grapevine status names the node", func(context.Context) error {
 		output, exitCode := grapevine(t, "status", "--url="+observerAgent.URL)
 		if exitCode != 2 || !strings.Contains(output, broken.Name) {
 			return fmt.Errorf("exit code %d:\n%s", exitCode, output)
@@ -79,15 +79,15 @@ func TestNodesOfACluster(t *testing.T) {
 		return nil
 	})
 	kubectl("cordon", broken.Name)
-	eventually(t, "on the cordoned node it is unknown", expectStatus(statusUnknown, broken, "cri", runtime))
+	poll.Until(t, "on the cordoned node it is unknown", expectStatus(statusUnknown, broken, "cri", runtime))
 	kubectl("uncordon", broken.Name)
-	eventually(t, "then it is critical again", expectStatus(statusCritical, broken, "cri", runtime))
+	poll.Until(t, "then it is critical again", expectStatus(statusCritical, broken, "cri", runtime))
 
 	if err := broken.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the node does not respond", expectStatus(statusCritical, observer, "host-network", broken.Name))
-	eventually(t, "its pod network is not blamed", expectStatus(statusUnknown, observer, "overlay", broken.Name))
+	poll.Until(t, "the node does not respond", expectStatus(statusCritical, observer, "host-network", broken.Name))
+	poll.Until(t, "its pod network is not blamed", expectStatus(statusUnknown, observer, "overlay", broken.Name))
 }
 
 // podOnEachNode gives each of two nodes a pod network.

@@ -45,7 +45,7 @@ func TestPartition(t *testing.T) {
 	network.Separate(netsim.Link{Cut: true}, smallSide...)
 	expectSides(t, "the network is partitioned", smallSide, largeSide)
 	program := need.Program(t, "grapevine")
-	eventually(t, "status names the partition", func(context.Context) error {
+	poll.Until(t, "status names the partition", func(context.Context) error {
 		const cause = "CAUSE: The network is partitioned: 2 nodes on this side, 3 on the other"
 		out, err := hosts[0].Command(program, "status").CombinedOutput()
 		if err == nil {
@@ -107,7 +107,7 @@ func startMesh(t *testing.T, hosts []*netsim.Host) {
 // and reports those on the other side as lost.
 func expectSides(t *testing.T, what string, sides ...[]*netsim.Host) {
 	t.Helper()
-	eventually(t, what, func(ctx context.Context) error {
+	poll.Until(t, what, func(ctx context.Context) error {
 		for i, side := range sides {
 			var otherSide []string
 			if len(sides) == 2 {
@@ -173,7 +173,7 @@ func moveHost(t *testing.T, hosts []*netsim.Host) {
 	for _, host := range hosts[:len(hosts)-1] {
 		configure(host, "neighbour", "replace", newAddress, "lladdr", netsim.MAC(len(hosts)).String(), "dev", "eth0")
 	}
-	eventually(t, "the moved host is up at its new address", func(ctx context.Context) error {
+	poll.Until(t, "the moved host is up at its new address", func(ctx context.Context) error {
 		status, err := queryStatus(ctx, hosts[0])
 		if err != nil {
 			return err

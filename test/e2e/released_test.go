@@ -63,7 +63,7 @@ func TestReleasedCanStop(t *testing.T) {
 		samples.Each(t, test.sample, func(t *testing.T, v samples.Version) {
 			want := describeAnswer(t, v.Read(t, test.sample))
 			var answer string
-			eventually(t, want, func(ctx context.Context) error {
+			poll.Until(t, want, func(ctx context.Context) error {
 				var code int
 				answer, code = grapevine(t, append([]string{"can-stop", "--url", agent.URL, "-o", "json"}, test.flags...)...)
 				if code != test.exitCode || describeAnswer(t, []byte(answer)) != want {
@@ -97,7 +97,7 @@ func TestReleasedMeasurements(t *testing.T) {
 	t.Parallel()
 	agent := real.NeedAgent(t, real.AgentOptions{Name: "n2", Checks: []string{"custom"}, Config: queueConfig})
 	var answer string
-	eventually(t, "the queue is measured", func(ctx context.Context) (err error) {
+	poll.Until(t, "the queue is measured", func(ctx context.Context) (err error) {
 		answer, err = request(ctx, http.MethodGet, agent.URL+"/measurements?node=n2")
 		if err == nil && !strings.Contains(answer, "queue") {
 			return fmt.Errorf("the answer is %s", answer)

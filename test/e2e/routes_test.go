@@ -25,7 +25,7 @@ func TestReleasedRoutes(t *testing.T) {
 	awaitMesh(t, agent, real.NeedAgent(t, real.AgentOptions{Name: "n3", Checks: []string{"mesh"}, Join: []string{agent.Gossip}}))
 	samples.Each(t, "routes.txt", func(t *testing.T, v samples.Version) {
 		for _, route := range v.Lines(t, "routes.txt") {
-			eventually(t, route, func(ctx context.Context) error { return expectRoute(ctx, agent, route) })
+			poll.Until(t, route, func(ctx context.Context) error { return expectRoute(ctx, agent, route) })
 		}
 	})
 	samples.Each(t, "sd.json", func(t *testing.T, v samples.Version) {

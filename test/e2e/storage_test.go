@@ -41,7 +41,7 @@ func TestReleasedQueues(t *testing.T) {
 			if err != nil || len(files) == 0 {
 				t.Fatalf("no batches in %s: %v", queue, err)
 			}
-			eventually(t, queue+" is sent", func(context.Context) error { return receiver.expectFiles(files) })
+			poll.Until(t, queue+" is sent", func(context.Context) error { return receiver.expectFiles(files) })
 		}
 	})
 }

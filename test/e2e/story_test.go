@@ -95,7 +95,7 @@ func (s *story) expectHealthy() {
 	s.Helper()
 	s.expectSeries("one agent has the results of all nodes", `count by (node, check) (grapevine_check_status == 0)`, 9)
 	s.expectSeries("all results are OK", `grapevine_check_status > 0`, 0)
-	eventually(s.T, "all rules are evaluated", func(context.Context) error {
+	poll.Until(s.T, "all rules are evaluated", func(context.Context) error {
 		resp, err := http.Get(s.prometheus.URL + "/api/v1/rules")
 		if err != nil {
 			return err
@@ -222,7 +222,7 @@ func (s *story) diskCause() string { return "disk " + s.disk.Dir + " takes " }
 
 func (s *story) expectDiskAsCause(what string) {
 	s.Helper()
-	eventually(s.T, what, func(context.Context) error {
+	poll.Until(s.T, what, func(context.Context) error {
 		output, exitCode := grapevine(s.T, "status", "--url="+s.agents[0].URL)
 		if exitCode != 2 || !strings.Contains(output, "CAUSE: "+s.diskCause()) {
 			return fmt.Errorf("exit code %d:\n%s", exitCode, output)
@@ -234,7 +234,7 @@ func (s *story) expectDiskAsCause(what string) {
 // expectSeries waits until a query returns this number of series.
 func (s *story) expectSeries(what, query string, count int) {
 	s.Helper()
-	eventually(s.T, what, func(ctx context.Context) error {
+	poll.Until(s.T, what, func(ctx context.Context) error {
 		series, err := s.prometheus.Query(ctx, query)
 		if err != nil {
 			return err
@@ -248,7 +248,7 @@ func (s *story) expectSeries(what, query string, count int) {
 
 func (s *story) expectNotification(what, receiver string) {
 	s.Helper()
-	eventually(s.T, what, func(context.Context) error {
+	poll.Until(s.T, what, func(context.Context) error {
 		if len(s.inbox.Received(receiver)) == 0 {
 			return errors.New("there is no notification")
 		}

@@ -124,7 +124,7 @@ func (u *upgrade) makeHistory() {
 		u.Fatal(err)
 	}
 	u.awaitHistory("all agents know of its end", func(e history.Event) bool { return !e.To.IsZero() })
-	eventually(u.T, "all agents have stored the addresses of the others", func(context.Context) error {
+	poll.Until(u.T, "all agents have stored the addresses of the others", func(context.Context) error {
 		for _, agent := range u.agents {
 			state, err := os.ReadFile(filepath.Join(agent.Storage, "mesh.json"))
 			if err != nil {
@@ -141,7 +141,7 @@ func (u *upgrade) makeHistory() {
 // awaitHistory waits until each agent has one event for each node, and all are as expected.
 func (u *upgrade) awaitHistory(what string, isExpected func(history.Event) bool) {
 	u.Helper()
-	eventually(u.T, what, func(ctx context.Context) error {
+	poll.Until(u.T, what, func(ctx context.Context) error {
 		for _, agent := range u.agents {
 			events, err := agent.readHistory(ctx)
 			if err != nil {
@@ -178,7 +178,7 @@ func (u *upgrade) replace(agent *upgradedAgent, program string) {
 	if err != nil {
 		u.Fatal(err)
 	}
-	eventually(u.T, "all agents see "+agent.Name+" "+status.Version, func(ctx context.Context) error {
+	poll.Until(u.T, "all agents see "+agent.Name+" "+status.Version, func(ctx context.Context) error {
 		for _, observer := range u.agents {
 			seen, err := observer.readStatus(ctx)
 			if err != nil {

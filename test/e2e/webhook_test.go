@@ -44,7 +44,7 @@ checks:
 	}
 	expectMessage := func(what, status string) {
 		t.Helper()
-		eventually(t, what, func(context.Context) error {
+		poll.Until(t, what, func(context.Context) error {
 			select {
 			case message := <-chat.Messages:
 				if !strings.HasPrefix(message, status+": ") || !strings.Contains(message, "backup") {
@@ -62,7 +62,7 @@ checks:
 	}
 	expectMessage("a message says that the check fails", "firing")
 	var senders []*real.Agent
-	eventually(t, "one agent logs that it has sent the message", func(context.Context) error { // the chat may have it before
+	poll.Until(t, "one agent logs that it has sent the message", func(context.Context) error { // the chat may have it before
 		senders = slices.DeleteFunc(slices.Clone(agents), func(a *real.Agent) bool { return !strings.Contains(a.Log(), "message sent") })
 		if len(senders) != 1 {
 			return fmt.Errorf("%d agents have logged it", len(senders))
@@ -70,7 +70,7 @@ checks:
 		return nil
 	})
 	other := agents[(slices.Index(agents, senders[0])+1)%len(agents)]
-	eventually(t, "another agent knows what the chat has been told", func(ctx context.Context) error {
+	poll.Until(t, "another agent knows what the chat has been told", func(ctx context.Context) error {
 		return expectGauge(ctx, other, "grapevine_webhook_told", labels{"node": other.Name, "status": "firing"}, 1)
 	})
 	if err := senders[0].Stop(); err != nil {

@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 //go:embed machinehealthcheck.yaml
@@ -41,16 +42,10 @@ func readManual(t *testing.T, expression string) string {
 // awaitCondition returns when a node has a condition with this status.
 func (c *Cluster) awaitCondition(t *testing.T, node, condition string) {
 	t.Helper()
-	for {
-		_, err := c.Nodes[0].Type(t.Context(), "kubectl wait node/"+node+" --for=condition="+condition+" --timeout=4m")
-		if err == nil {
-			return
-		}
-		if t.Context().Err() != nil {
-			t.Fatal(err)
-		}
-		t.Log(err)
-	}
+	try.Must(t, try.Every(time.Second).Wait(t.Context(), node+" has "+condition, func(ctx context.Context) error {
+		_, err := c.Nodes[0].Type(ctx, "kubectl wait node/"+node+" --for=condition="+condition+" --timeout=4m")
+		return err
+	}))
 }
 
 // testConditions has a node replaced on which the container runtime hangs, as docs/node-conditions.md says.
@@ -71,11 +66,15 @@ func (c *Cluster) testConditions(t *testing.T) {
 	c.awaitCondition(t, "node-1", "ContainerRuntimeReady=False")
 
 	for command := range strings.Lines(readManual(t, "kubectl describe node node-1\n +kubectl get events .*")) {
-		output := c.typeOnServer(t, command)
-		for !strings.Contains(output, "grapevine runbook cri") { // the event may come later than the condition
-			time.Sleep(time.Second)
+		var output string
+		// The event may come later than the condition.
+		try.Every(time.Second).Until(t, "the event names the runbook", func(context.Context) error {
 			output = c.typeOnServer(t, command)
-		}
+			if !strings.Contains(output, "grapevine runbook cri") {
+				return errors.New(output)
+			}
+			return nil
+		})
 		t.Logf("%s\n%s", strings.TrimSpace(command), output)
 	}
 

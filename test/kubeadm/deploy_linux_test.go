@@ -1,6 +1,8 @@
 package kubeadm
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestDeploy types make deploy in a fresh clone. Each step builds on the one before.
@@ -126,12 +129,11 @@ func (w *workstation) startPrometheus(t *testing.T) {
 // awaitSeries waits until a query has a result.
 func (w *workstation) awaitSeries(t *testing.T, query string) {
 	t.Helper()
-	var response string
-	for end := time.Now().Add(10 * time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
-		response, _ = w.try(t, w.home, fmt.Sprintf("curl -sS --noproxy '*' http://127.0.0.1:9090/api/v1/query --data-urlencode 'query=%s'", query))
-		if strings.Contains(response, `"value"`) {
-			return
+	try.Every(time.Second).Until(t, query+" has a result", func(context.Context) error {
+		response, _ := w.try(t, w.home, fmt.Sprintf("curl -sS --noproxy '*' http://127.0.0.1:9090/api/v1/query --data-urlencode 'query=%s'", query))
+		if !strings.Contains(response, `"value"`) {
+			return errors.New(response)
 		}
-	}
-	t.Fatalf("%s has no result: %s", query, response)
+		return nil
+	})
 }

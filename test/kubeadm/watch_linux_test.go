@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/test/machine"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // maxRestart is how long a restart may take without a gap in the series of the node: see docs/compatibility.md.
@@ -251,16 +252,16 @@ func (w *watch) makeHistory(m *machine.Machine) map[string][]history.Event {
 func (w *watch) awaitHistory(what string, isExpected func(history.Event) bool) map[string][]history.Event {
 	w.Helper()
 	isFound := func(e history.Event) bool { return e.Kind == "cause" && e.Check == "kubelet" && isExpected(e) }
-	for end := time.Now().Add(10 * time.Minute); ; time.Sleep(time.Second) {
-		events := w.readHistory()
-		isMissing := func(a *watchedAgent) bool { return !slices.ContainsFunc(events[a.Name], isFound) }
-		if !slices.ContainsFunc(w.agents, isMissing) {
-			return events
+	var events map[string][]history.Event
+	isMissing := func(a *watchedAgent) bool { return !slices.ContainsFunc(events[a.Name], isFound) }
+	try.Every(time.Second).Until(w.T, "all agents have stored "+what, func(context.Context) error {
+		events = w.readHistory()
+		if slices.ContainsFunc(w.agents, isMissing) {
+			return fmt.Errorf("%+v", events)
 		}
-		if time.Now().After(end) {
-			w.Fatalf("not all agents have stored %s: %+v", what, events)
-		}
-	}
+		return nil
+	})
+	return events
 }
 
 // readHistory returns the events that each agent has stored.

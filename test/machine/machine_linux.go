@@ -15,6 +15,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/netsim"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // files are those that every machine has.
@@ -80,18 +81,16 @@ func (m *Machine) boot(ctx context.Context) error {
 	if err := m.systemd.Start(); err != nil {
 		return err
 	}
-	for {
-		err := m.isReady(ctx, m.ready)
-		switch {
-		case err == nil:
-			return nil
-		case !m.systemd.Running():
-			return fmt.Errorf("booting %s: systemd has ended: %s", m.Name, m.systemd.Log())
-		case ctx.Err() != nil:
-			return fmt.Errorf("booting %s: %w: %s", m.Name, err, m.systemd.Log())
+	err := try.Every(200*time.Millisecond).Wait(ctx, m.Name+" has booted", func(ctx context.Context) error {
+		if !m.systemd.Running() {
+			return try.GiveUp(errors.New("systemd has ended"))
 		}
-		time.Sleep(200 * time.Millisecond)
+		return m.isReady(ctx, m.ready)
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, m.systemd.Log())
 	}
+	return nil
 }
 
 // PowerOff ends the machine without warning.

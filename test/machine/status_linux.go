@@ -13,10 +13,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
-
-// patience is how long a test waits for a change before it fails. It says nothing about how fast the agents are.
-const patience = 10 * time.Minute
 
 // Status asks the agent of the machine for the status of the cluster.
 func (m *Machine) Status(ctx context.Context) (*diagnosis.Status, error) {
@@ -61,25 +59,16 @@ func ExpectNoComplaints(t *testing.T, machines []*Machine, duration time.Duratio
 }
 
 // Await asks the agent of the machine for the status until found returns true.
-func (m *Machine) Await(t *testing.T, what string, found func(*diagnosis.Status) bool) *diagnosis.Status {
+func (m *Machine) Await(t *testing.T, what string, found func(*diagnosis.Status) bool) (status *diagnosis.Status) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	text := ""
-	for ctx.Err() == nil {
-		status, err := m.Status(ctx)
-		switch {
-		case err != nil:
-			text = err.Error()
-		case found(status):
-			return status
-		default:
-			text = report.Text(status)
+	try.Every(time.Second).Until(t, m.Name+" reports "+what, func(ctx context.Context) (err error) {
+		status, err = m.Status(ctx)
+		if err == nil && !found(status) {
+			return errors.New(report.Text(status))
 		}
-		time.Sleep(time.Second)
-	}
-	t.Fatalf("%s does not report %s:\n%s", m.Name, what, text)
-	return nil
+		return err
+	})
+	return status
 }
 
 // AwaitHealthy returns when the agents of all machines have found each other and do not complain.

@@ -9,9 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) {
@@ -137,10 +138,20 @@ func TestHostOfAKilledProgram(t *testing.T) {
 	}
 	_ = starter.Wait()
 
-	eventually(t, "the host has ended", func() bool { return hasExited(hostPID) && hasExited(programPID) })
-	eventually(t, "its files and control groups are removed", func() bool {
+	for name, pid := range map[string]int{"the host": hostPID, "its program": programPID} {
+		try.Until(t, name+" has ended", func(context.Context) error {
+			if !hasExited(pid) {
+				return fmt.Errorf("process %d runs", pid)
+			}
+			return nil
+		})
+	}
+	try.Until(t, "its files and control groups are removed", func(context.Context) error {
 		removeStaleHosts()
-		return isRemoved(dir)
+		if !isRemoved(dir) {
+			return fmt.Errorf("%s or its control groups exist", dir)
+		}
+		return nil
 	})
 }
 
@@ -149,13 +160,4 @@ func hasExited(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	_, state, _ := strings.Cut(string(stat), ") ")
 	return err != nil || strings.HasPrefix(state, "Z") || strings.HasPrefix(state, "X")
-}
-
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not after a minute: %s", what)
-		}
-	}
 }

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"testing"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // connects reports whether a host can open a TCP connection to port 80 of another one.
@@ -71,7 +73,7 @@ func TestUplink(t *testing.T) {
 	if err := n.Host(2).Plug(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the host is reached again", func() bool { return dialHost() == nil })
+	try.Until(t, "the host is reached again", func(context.Context) error { return dialHost() })
 	if err := n.Host(2).Stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,8 @@
 package real
 
 import (
+	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/grapevine-mesh/grapevine/test/netsim"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) {
@@ -27,29 +30,29 @@ func TestEtcdOnHosts(t *testing.T) {
 		host := network.Host(i)
 		return host.Addr.String(), host
 	}})
-	write := func() bool {
+	write := func(context.Context) error {
 		client := plainClient()
 		client.Timeout = 5 * time.Second
 		body := strings.NewReader(`{"key": "YQ==", "value": "YQ=="}`)
 		resp, err := client.Post(etcd.Members[0].ClientURL+"/v3/kv/put", "application/json", body)
 		if err != nil {
-			return false
+			return err
 		}
 		_ = resp.Body.Close()
-		return resp.StatusCode == http.StatusOK
-	}
-	await := func(what string, condition func() bool) {
-		t.Helper()
-		for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(100 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("not after a minute: %s", what)
-			}
+		if resp.StatusCode != http.StatusOK {
+			return errors.New(resp.Status)
 		}
+		return nil
 	}
-	await("the cluster accepts a value", write)
+	try.Until(t, "the cluster accepts a value", write)
 
 	network.Separate(netsim.Link{Cut: true}, network.Host(1), network.Host(2))
-	await("a member alone accepts no value", func() bool { return !write() })
+	try.Until(t, "a member alone accepts no value", func(ctx context.Context) error {
+		if write(ctx) == nil {
+			return errors.New("it accepts one")
+		}
+		return nil
+	})
 	network.Heal()
-	await("the cluster accepts a value again", write)
+	try.Until(t, "the cluster accepts a value again", write)
 }

@@ -2,10 +2,13 @@ package real
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // startTimeout limits each start whose context has no earlier deadline. It is much more
@@ -17,25 +20,23 @@ const startTimeout = 10 * time.Minute
 func awaitReady(ctx context.Context, p *Process, probe func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	errEnded := errors.New("it has ended")
+	err := try.Every(50*time.Millisecond).Wait(ctx, p.command.Name+" is ready", func(ctx context.Context) error {
 		err := probeOnce(ctx, probe)
-		if err == nil && p.Running() {
-			return nil
+		if !p.Running() {
+			return try.GiveUp(errEnded)
 		}
-		select {
-		case <-p.Done():
-			if failedToListen(p) {
-				return fmt.Errorf("%w: %w", errPortTaken, p.exitError())
-			}
-			return p.exitError()
-		case <-ctx.Done():
-			return fmt.Errorf("%s is not ready: %w; last result: %w; its last output:\n%s",
-				p.command.Name, context.Cause(ctx), err, p.lastLines())
-		case <-tick.C:
-		}
+		return err
+	})
+	switch {
+	case err == nil:
+		return nil
+	case !errors.Is(err, errEnded):
+		return fmt.Errorf("%w; its last output:\n%s", err, p.lastLines())
+	case failedToListen(p):
+		return fmt.Errorf("%w: %w", errPortTaken, p.exitError())
 	}
+	return p.exitError()
 }
 
 func probeOnce(ctx context.Context, probe func(context.Context) error) error {
