@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/grapevine-mesh/grapevine/internal/echo"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // Each agent has the metrics of all nodes. One that is stopped is removed.
@@ -34,8 +36,8 @@ func TestAnyAgentAnswersForAll(t *testing.T) {
 			`grapevine_node_info{arch="`+runtime.GOARCH+`",kernel="`, `grapevine_node_boot_timestamp_seconds{node="`+name+`"} `)
 	}
 	for _, a := range agents {
-		eventually(t, func() error { return a.shows("/metrics", want...) })
-		eventually(t, func() error { return a.shows("/-/ready") })
+		a.await(t, "/metrics", want...)
+		a.await(t, "/-/ready")
 		if err := a.shows("/metrics/local", `grapevine_check_status{check="disk",node="`+a.cfg.Node+`"`, `go_goroutines{node="`+a.cfg.Node+`"} `); err != nil {
 			t.Error(err)
 		}
@@ -43,7 +45,7 @@ func TestAnyAgentAnswersForAll(t *testing.T) {
 	if err := agents[0].stop(); err != nil {
 		t.Errorf("the first ended with %v", err)
 	}
-	eventually(t, func() error {
+	try.Until(t, "n1 has left", func(context.Context) error {
 		if _, body := agents[2].get("/metrics"); strings.Contains(body, `node="n1"`) {
 			return fmt.Errorf("n3 still shows n1, which has left")
 		}
@@ -64,7 +66,7 @@ func TestInstallationIsNotExported(t *testing.T) {
 	t.Parallel()
 	cfg, logs := testConfig(t, "n1")
 	a := start(t, cfg, logs)
-	eventually(t, func() error { return a.shows("/api/v1/status", `"installation"`) })
+	a.await(t, "/api/v1/status", `"installation"`)
 	for _, path := range []string{"/metrics", "/metrics/local"} {
 		if _, body := a.get(path); !strings.Contains(body, "grapevine_node_info") || strings.Contains(body, "installation") {
 			t.Errorf("%s has:\n%s", path, body)
@@ -75,7 +77,7 @@ func TestInstallationIsNotExported(t *testing.T) {
 func TestReload(t *testing.T) {
 	cfg, logs := testConfig(t, "n1")
 	a := start(t, cfg, logs)
-	eventually(t, func() error { return a.shows("/-/ready") })
+	a.await(t, "/-/ready")
 	if err := a.shows("/metrics/local", "grapevine_disk_"); err != nil {
 		t.Fatal(err)
 	}
@@ -107,9 +109,7 @@ func TestReload(t *testing.T) {
 	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error {
-		return a.shows("/metrics/local", `grapevine_config_last_reload_successful{node="n1"} 1`)
-	})
+	a.await(t, "/metrics/local", `grapevine_config_last_reload_successful{node="n1"} 1`)
 
 	// A check that is disabled exports no metrics.
 	if err := a.shows("/metrics/local", `grapevine_disk_`); err != nil {
@@ -139,9 +139,7 @@ func TestIgnoredProblem(t *testing.T) {
 	cfg, logs = testConfig(t, "n2")
 	cfg.Mesh.Join = []string{first.mesh.GossipAddr()}
 	for _, a := range []*running{first, start(t, cfg, logs)} {
-		eventually(t, func() error {
-			return a.shows("/?node=n1", "ignored (comes with the new rack), otherwise warning: "+missing+" does not exist")
-		})
+		a.await(t, "/?node=n1", "ignored (comes with the new rack), otherwise warning: "+missing+" does not exist")
 		if err := a.shows("/metrics", `grapevine_check_status{check="disk",node="n1",subject="`+missing+`"} 0`); err != nil {
 			t.Error(err)
 		}
@@ -155,16 +153,14 @@ func TestCheckEnabledByName(t *testing.T) {
 	cfg.Paths.Root = t.TempDir()
 	cfg.Collectors = map[string]bool{"apiserver": false, "etcd": true}
 	a := start(t, cfg, logs)
-	eventually(t, func() error {
-		return a.shows("/metrics/local", `grapevine_check_status{check="etcd",node="n1",subject="run"} 3`)
-	})
+	a.await(t, "/metrics/local", `grapevine_check_status{check="etcd",node="n1",subject="run"} 3`)
 
 	delete(cfg.Collectors, "etcd")
 	if err := a.Reload(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error { return a.shows("/metrics/local", `grapevine_check_enabled{check="etcd",node="n1"} 0`) })
-	eventually(t, func() error {
+	a.await(t, "/metrics/local", `grapevine_check_enabled{check="etcd",node="n1"} 0`)
+	try.Until(t, "the log has the reason", func(context.Context) error {
 		if !strings.Contains(logs.String(), `msg="check is off" check=etcd reason="etcd is not on this node`) {
 			return errors.New("the log does not say why etcd is off")
 		}
@@ -187,9 +183,7 @@ func TestBrokenManifest(t *testing.T) {
 	}
 	a := start(t, cfg, logs)
 	for range 2 {
-		eventually(t, func() error {
-			return a.shows("/metrics/local", `grapevine_check_status{check="scheduler",node="n1",subject="manifest"} 3`, `grapevine_check_status{check="clock",node="n1",subject="kernel"}`)
-		})
+		a.await(t, "/metrics/local", `grapevine_check_status{check="scheduler",node="n1",subject="manifest"} 3`, `grapevine_check_status{check="clock",node="n1",subject="kernel"}`)
 		if err := a.Reload(); err != nil {
 			t.Error(err)
 		}
@@ -250,7 +244,7 @@ func TestPeers(t *testing.T) {
 	cfg, logs = testConfig(t, "n2")
 	cfg.Mesh.Join = []string{one.mesh.GossipAddr()}
 	two := start(t, cfg, logs)
-	eventually(t, func() error {
+	try.Until(t, "n1 knows n2", func(context.Context) error {
 		peers := checkMesh{agent: one.Agent}.Peers()
 		if len(peers) != 1 || peers[0].Port != two.echo.Addr().Port() {
 			return fmt.Errorf("n1 knows %+v", peers)
@@ -272,7 +266,7 @@ func TestPublishDuringHangingReload(t *testing.T) {
 	t.Parallel()
 	cfg, logs := testConfig(t, "n1")
 	a := start(t, cfg, logs)
-	eventually(t, func() error { return a.shows("/-/ready") })
+	a.await(t, "/-/ready")
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
 	if err := a.publishOnce(); err != nil { // it would hang here if it waited for the reload

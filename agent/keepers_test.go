@@ -1,12 +1,15 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // seriesOf lists the series in a text exposition, without their values.
@@ -40,7 +43,7 @@ func TestCompactNodeAnswersForAll(t *testing.T) {
 		seed = agents[cfg.Node].mesh.GossipAddr()
 	}
 	waitForRoles := func() (keepers, others []*running) {
-		eventually(t, func() error {
+		try.Until(t, "three keepers", func(context.Context) error {
 			keepers, others = nil, nil
 			for _, a := range agents {
 				if a.mesh.IsKeeper() {
@@ -64,7 +67,7 @@ func TestCompactNodeAnswersForAll(t *testing.T) {
 			seriesOfAll = append(seriesOfAll, `grapevine_node_up{node="`+name+`"} 1`, `grapevine_node_boot_timestamp_seconds{node="`+name+`"} `)
 		}
 		for _, other := range others {
-			eventually(t, func() error {
+			try.Until(t, other.cfg.Node+" has the series of a keeper", func(context.Context) error {
 				if err := other.shows("/metrics", append(seriesOfAll, `grapevine_mesh_scrape_complete{node="`)...); err != nil {
 					return err
 				}
@@ -82,7 +85,7 @@ func TestCompactNodeAnswersForAll(t *testing.T) {
 	}
 	keepers, others := waitForRoles()
 	waitForSameSeries(keepers, others)
-	eventually(t, func() error { return others[0].shows("/api/v1/status", `"known":6,"up":6`) })
+	others[0].await(t, "/api/v1/status", `"known":6,"up":6`)
 
 	// When all keepers stop, others take their place.
 	for _, a := range keepers {

@@ -34,15 +34,13 @@ func TestRefusingReceiver(t *testing.T) {
 	}
 	n1 := startNode("n1")
 	n2 := startNode("n2", n1.mesh.GossipAddr())
-	eventually(t, func() error {
-		return n2.shows("/metrics", `grapevine_web_info{node="n1",url="http://`+n1.listener.Addr().String()+`"} 1`)
-	})
+	n2.await(t, "/metrics", `grapevine_web_info{node="n1",url="http://`+n1.listener.Addr().String()+`"} 1`)
 
 	deliveries, err := n1.sendTestMessage(t.Context())
 	if err != nil || deliveries[0].Answer != "no_service at /..." {
 		t.Fatalf("got %+v, %v", deliveries, err)
 	}
-	eventually(t, func() error { return n2.shows("/", "does not accept messages", "grapevine test-message") })
+	n2.await(t, "/", "does not accept messages", "grapevine test-message")
 	if status := n2.watch.Status(); status.Status != health.Warning || len(status.Causes) > 0 {
 		t.Errorf("the status is %v with the causes %v, want a warning without a cause", status.Status, status.Causes)
 	}
@@ -56,5 +54,5 @@ func TestRefusingReceiver(t *testing.T) {
 	if deliveries, err := n2.sendTestMessage(t.Context()); err != nil || deliveries[0].Failure != "" {
 		t.Fatalf("got %+v, %v", deliveries, err)
 	}
-	eventually(t, func() error { return n1.shows("/", "nothing is wrong") })
+	n1.await(t, "/", "nothing is wrong")
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/mesh"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // running is an agent that runs on loopback.
@@ -139,6 +140,12 @@ func (r *running) get(path string) (int, string) {
 	return response.StatusCode, string(body)
 }
 
+// await returns when the response contains each of the lines.
+func (r *running) await(t *testing.T, path string, lines ...string) {
+	t.Helper()
+	try.Until(t, path+" of "+r.cfg.Node, func(context.Context) error { return r.shows(path, lines...) })
+}
+
 // shows returns an error if the response does not contain each of the lines.
 func (r *running) shows(path string, lines ...string) error {
 	code, body := r.get(path)
@@ -151,18 +158,4 @@ func (r *running) shows(path string, lines ...string) error {
 		}
 	}
 	return nil
-}
-
-// eventually calls f until it returns no error. The timeout is much longer than that takes on a busy
-// machine.
-func eventually(t *testing.T, f func() error) {
-	t.Helper()
-	const timeout = 2 * time.Minute
-	var err error
-	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if err = f(); err == nil {
-			return
-		}
-	}
-	t.Fatalf("after %v: %v", timeout, err)
 }

@@ -40,10 +40,8 @@ backup_seconds_count 3
 		`grapevine_check_status{check="textfile",node="n1",subject="bad.prom"} 1` + "\n",
 		`grapevine_textfile_mtime_timestamp_seconds{file="backup.prom",node="n1"} `,
 	}
-	eventually(t, func() error { return other.shows("/metrics?collect[]=textfile", want...) })
-	eventually(t, func() error {
-		return writer.shows("/metrics/local?collect[]=textfile", `backup_runs_total{node="n1",target="s3"} 17`)
-	})
+	other.await(t, "/metrics?collect[]=textfile", want...)
+	writer.await(t, "/metrics/local?collect[]=textfile", `backup_runs_total{node="n1",target="s3"} 17`)
 	for _, path := range []string{"/metrics?collect[]=disk", "/metrics?collect[]=textfile"} {
 		_, body := other.get(path)
 		if strings.Contains(body, "grapevine_node_boot_timestamp_seconds") || strings.Contains(path, "disk") && strings.Contains(body, "backup_") {

@@ -1,12 +1,15 @@
 package mesh
 
 import (
+	"context"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // listenOnAll makes a node listen on all addresses of its host, as the default flags do.
@@ -37,11 +40,14 @@ func TestTwoNetworkCards(t *testing.T) {
 		if a.GossipAddr() != "192.168.121.15:7996" || b.GossipAddr() != "10.0.0.2:7996" {
 			t.Fatalf("the nodes begin at %s and %s", a.GossipAddr(), b.GossipAddr())
 		}
-		for began := time.Now(); !a.Moved(); time.Sleep(time.Second) {
-			if time.Since(began) > 20*time.Second {
-				t.Fatal("a does not learn its address")
+		ctx, cancel := context.WithTimeout(t.Context(), 21*time.Second)
+		defer cancel()
+		try.Must(t, try.Every(time.Second).Wait(ctx, "a learns its address", func(context.Context) error {
+			if !a.Moved() {
+				return fmt.Errorf("it is at %s", a.GossipAddr())
 			}
-		}
+			return nil
+		}))
 		if reason := a.warning(AddressSubject); reason != "" {
 			t.Errorf("a says %q, although it can correct that by itself", reason)
 		}

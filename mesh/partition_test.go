@@ -1,6 +1,8 @@
 package mesh
 
 import (
+	"context"
+	"fmt"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestPartition(t *testing.T) {
@@ -20,10 +23,15 @@ func TestPartition(t *testing.T) {
 		s.network.Split(addresses(s.nodes[:2]), addresses(s.nodes[2:]))
 		began := time.Now()
 		p := clusterview.Partition{}
-		for len(p.OtherSide) < 3 && time.Since(began) < time.Minute {
-			time.Sleep(100 * time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		try.Must(t, try.Every(100*time.Millisecond).Wait(ctx, "three nodes on the other side", func(context.Context) error {
 			p = a.View().Partition
-		}
+			if len(p.OtherSide) < 3 {
+				return fmt.Errorf("%+v", p)
+			}
+			return nil
+		}))
 		result := a.Results()[0]
 		t.Logf("reported after %v: %s", time.Since(began), result.Reason)
 		if result.Status != health.Critical {
@@ -111,9 +119,7 @@ func TestForgottenNodesGiveUpTheirAddresses(t *testing.T) {
 		s.startAll("a", "b", "c", "d", "e")
 		a, b := s.nodes[0], s.nodes[1]
 		s.nodes[4].crash()
-		for a.Forget("e") != nil {
-			time.Sleep(time.Second)
-		}
+		try.Every(time.Second).Until(t, "a forgets e", func(context.Context) error { return a.Forget("e") })
 		s.awaitView(time.Minute, "+a +b +c +d", a, b)
 		if forgotten := b.View().Forgotten; !slices.Equal(forgotten, []string{"e"}) {
 			t.Errorf("forgotten: %q", forgotten)

@@ -19,6 +19,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/mesh/frame"
 	"github.com/grapevine-mesh/grapevine/mesh/meshtest"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestMain creates what package frame shares between all tests, before any of them has a
@@ -209,13 +210,19 @@ func (n *testNode) describeView() string {
 // describeView.
 func (s *simulation) awaitView(within time.Duration, want string, nodes ...*testNode) {
 	s.t.Helper()
+	const pollInterval = 100 * time.Millisecond
 	began := time.Now()
+	ctx, cancel := context.WithTimeout(s.t.Context(), within+pollInterval)
+	defer cancel()
 	for _, n := range nodes {
-		for got := n.describeView(); got != want; got = n.describeView() {
-			if time.Since(began) > within {
-				s.t.Fatalf("after %v %s sees %.900q, not %.900q\n%s", within, n.cfg.Node, got, want, n.log)
+		err := try.Every(pollInterval).Wait(ctx, fmt.Sprintf("%s sees %.900s", n.cfg.Node, want), func(context.Context) error {
+			if got := n.describeView(); got != want {
+				return fmt.Errorf("%.900q", got)
 			}
-			time.Sleep(100 * time.Millisecond)
+			return nil
+		})
+		if err != nil {
+			s.t.Fatalf("%v\n%s", err, n.log)
 		}
 	}
 	if took := time.Since(began); took > 0 {

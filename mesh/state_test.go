@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // The disk with the state of the last run hangs, or cannot be written. The nodes
@@ -57,13 +59,14 @@ func TestBrokenDisk(t *testing.T) {
 		}
 		nodes = append(nodes, m)
 		go func() { ended <- m.Run(ctx) }()
-		for !strings.Contains(log.String(), test.warning) {
-			time.Sleep(10 * time.Millisecond)
-		}
+		try.Until(t, test.warning, func(context.Context) error {
+			if !strings.Contains(log.String(), test.warning) {
+				return fmt.Errorf("the log:\n%s", log)
+			}
+			return nil
+		})
 	}
-	for !publishAndCheckViews(t, nodes) {
-		time.Sleep(100 * time.Millisecond)
-	}
+	try.Until(t, "all nodes see each other", func(context.Context) error { return publishAndCheckViews(t, nodes) })
 	stop()
 	for range nodes {
 		if err := <-ended; err != nil {
@@ -72,11 +75,11 @@ func TestBrokenDisk(t *testing.T) {
 	}
 }
 
-// publishAndCheckViews publishes a frame of each node, and reports whether all nodes see each
-// other.
-func publishAndCheckViews(t *testing.T, nodes []*Mesh) bool {
+// publishAndCheckViews publishes a frame of each node, and returns an error for each node that does not see
+// all others.
+func publishAndCheckViews(t *testing.T, nodes []*Mesh) error {
 	t.Helper()
-	allUp := true
+	var errs []error
 	for _, n := range nodes {
 		if err := n.Publish(newSnapshot(n.cfg.Node, 1)); err != nil {
 			t.Fatal(err)
@@ -87,9 +90,11 @@ func publishAndCheckViews(t *testing.T, nodes []*Mesh) bool {
 				up++
 			}
 		}
-		allUp = allUp && up == len(nodes)
+		if up != len(nodes) {
+			errs = append(errs, fmt.Errorf("%s sees %d nodes", n.cfg.Node, up))
+		}
 	}
-	return allUp
+	return errors.Join(errs...)
 }
 
 // Of many members the same are saved each time, so that nothing is written while no node

@@ -205,8 +205,8 @@ func (c clusterTest) testKilledRun(t *testing.T) {
 
 	s.Deadline = 6 * time.Second // the cluster removes the objects half a minute later
 	startRun(s)
-	try.Must(t, retryUntilNil(t.Context(), func() error {
-		objects, err := listByNamespace(t.Context(), c.Cluster)
+	try.Must(t, try.Every(200*time.Millisecond).Wait(t.Context(), "the objects expire", func(ctx context.Context) error {
+		objects, err := listByNamespace(ctx, c.Cluster)
 		if err == nil && objects[s.Namespace] != "" {
 			err = fmt.Errorf("the cluster has not removed %s", objects[s.Namespace])
 		}

@@ -162,7 +162,7 @@ func (c clusterTest) testFault(t *testing.T, fault clusterFault) {
 // waitUntilReady waits until a kubelet has reported after some time that its node is ready, and the
 // node has no taints.
 func waitUntilReady(ctx context.Context, c *real.Cluster, n *real.Node, after time.Time) error {
-	return retryUntilNil(ctx, func() error {
+	return try.Every(200*time.Millisecond).Wait(ctx, n.Name+" is ready", func(ctx context.Context) error {
 		var node corev1.Node
 		if err := c.APIServer.Get(ctx, "/api/v1/nodes/"+n.Name, &node); err != nil {
 			return err

@@ -2,7 +2,6 @@ package smoke
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -168,18 +167,5 @@ func expectNoObjects(t *testing.T, cluster *real.Cluster, namespace string) {
 	objects, err := listByNamespace(t.Context(), cluster)
 	if err != nil || objects[namespace] != "" {
 		t.Errorf("left behind: %s, %v", objects[namespace], err)
-	}
-}
-
-// retryUntilNil repeats a function until it returns nil or ctx ends.
-func retryUntilNil(ctx context.Context, f func() error) error {
-	for {
-		err := f()
-		if err == nil {
-			return nil
-		}
-		if !sleep(ctx, 200*time.Millisecond) {
-			return fmt.Errorf("%w; last: %w", ctx.Err(), err)
-		}
 	}
 }

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -14,6 +15,8 @@ import (
 	"github.com/go-kit/log"
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // What version 0.1.0 has stored is sent.
@@ -104,9 +107,12 @@ func TestHangingDisk(t *testing.T) {
 	if err := os.WriteFile(pipe, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for c.target().queue.hangs.Load() {
-		time.Sleep(time.Millisecond)
-	}
+	try.Until(t, "the disk responds", func(context.Context) error {
+		if c.target().queue.hangs.Load() {
+			return errors.New("the queue hangs")
+		}
+		return nil
+	})
 	if err := errors.Join(os.Remove(pipe), os.WriteFile(pipe, c.encodeOne(t), 0o600)); err != nil {
 		t.Fatal(err)
 	}

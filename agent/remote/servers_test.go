@@ -18,6 +18,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // Servers that were down for ten minutes have every sample afterwards.
@@ -94,24 +95,21 @@ func TestServers(t *testing.T) {
 // waitForText sends requests until the response contains the text, apart from quotes.
 func waitForText(t *testing.T, server *real.Process, client *http.Client, url, text string) {
 	t.Helper()
-	for last := ""; ; time.Sleep(50 * time.Millisecond) {
+	try.Until(t, url+" has "+text, func(context.Context) error {
 		if !server.Running() {
 			t.Fatalf("the server has ended:\n%s", server.Log())
 		}
 		response, err := client.Post(url, "", nil)
 		if err != nil {
-			continue
+			return err
 		}
 		body, _ := io.ReadAll(response.Body)
 		_ = response.Body.Close()
-		if response.StatusCode == http.StatusOK && strings.Contains(strings.ReplaceAll(string(body), `"`, ""), text) {
-			return
+		if response.StatusCode != http.StatusOK || !strings.Contains(strings.ReplaceAll(string(body), `"`, ""), text) {
+			return fmt.Errorf("%s: %s", response.Status, body)
 		}
-		if string(body) != last {
-			last = string(body)
-			t.Logf("%s: %s", response.Status, last)
-		}
-	}
+		return nil
+	})
 }
 
 // Prometheus stores the same series, whether it scrapes a node or the node writes.

@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -25,6 +26,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // parseMessage returns the content of a message as it is, so that missing and additional fields are found.
@@ -146,18 +148,19 @@ func TestChat(t *testing.T) {
 	// awaitMessage lets time pass, as fast as the agent can tell, until there is a message.
 	awaitMessage := func(want string) {
 		t.Helper()
-		for {
-			now = now.Add(alert.Interval)
-			s.update(context.WithoutCancel(t.Context()), now)
+		try.Until(t, want, func(context.Context) error {
 			select {
 			case got := <-chat.Messages:
 				if got != want {
 					t.Errorf("message: %s, want %s", got, want)
 				}
-				return
-			case <-time.After(100 * time.Millisecond): // the program may still be starting
+				return nil
+			default:
+				now = now.Add(alert.Interval)
+				s.update(context.WithoutCancel(t.Context()), now)
+				return errors.New("no message")
 			}
-		}
+		})
 	}
 	awaitMessage("firing: A disk is slow or fails: /var/lib/etcd on cp-1.")
 	status = health.OK

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -130,12 +131,12 @@ func TestProcess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			it := item{Process: &c.process}
 			// The processes need a moment to start, and one to end.
-			for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-				if runItem(t, checktest.Env(), it).Is("mine", c.status, c.words) {
-					return
+			try.Until(t, fmt.Sprintf("%v with %q", c.status, c.words), func(context.Context) error {
+				if seen := runItem(t, checktest.Env(), it); !seen.Is("mine", c.status, c.words) {
+					return fmt.Errorf("%+v", seen.Verdicts)
 				}
-			}
-			runItem(t, checktest.Env(), it).Expect("mine", c.status, c.words)
+				return nil
+			})
 		})
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 const endpointManifest = `apiVersion: discovery.k8s.io/v1
@@ -138,14 +139,17 @@ func startDNSMasq(t *testing.T, address netip.AddrPort, args []string) *real.Pro
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Stop() })
-	for ; server.Running(); time.Sleep(50 * time.Millisecond) {
-		if conn, err := net.Dial("tcp", address.String()); err == nil {
-			_ = conn.Close()
-			return server
+	try.Until(t, "dnsmasq listens", func(context.Context) error {
+		if !server.Running() {
+			t.Fatal("dnsmasq has ended: ", server.Log())
 		}
-	}
-	t.Fatal("dnsmasq has ended: ", server.Log())
-	return nil
+		conn, err := net.Dial("tcp", address.String())
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+	return server
 }
 
 // The name servers of a node hang, die and come back.

@@ -1,6 +1,7 @@
 package nodefiles_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -109,13 +109,12 @@ func TestDeadMount(t *testing.T) {
 	t.Cleanup(func() { _ = unix.Unmount(node.Path("/opt"), unix.MNT_DETACH) })
 	awaitContent := func(want string) {
 		t.Helper()
-		for range 600 {
-			if content, _ := node.Read("/link"); string(content) == want {
-				return
+		try.Until(t, "the file has "+want, func(context.Context) error {
+			if content, err := node.Read("/link"); string(content) != want {
+				return errors.Join(fmt.Errorf("it has %q", content), err)
 			}
-			time.Sleep(100 * time.Millisecond)
-		}
-		t.Fatalf("the file never has %q", want)
+			return nil
+		})
 	}
 	lookAtAll := func() {
 		t.Helper()

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // The data directory of an etcd that a script starts is only known while it runs. After that it is remembered, also
@@ -65,12 +67,10 @@ func saveOnce(t *testing.T, seen *Seen) {
 		defer close(ended)
 		seen.Save(ctx, func(err error) { t.Error(err) })
 	}()
-	for {
-		if _, err := os.Stat(seen.file); err == nil {
-			break
-		}
-		time.Sleep(time.Millisecond)
-	}
+	try.Every(time.Millisecond).Until(t, "the file is saved", func(context.Context) error {
+		_, err := os.Stat(seen.file)
+		return err
+	})
 	cancel()
 	<-ended
 }

@@ -4,14 +4,16 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // When the context ends, a child in another process group is killed, too.
@@ -34,7 +36,10 @@ func TestChildIsKilled(t *testing.T) {
 	if pid == 0 {
 		t.Fatal("the program did not start its child")
 	}
-	for !errors.Is(unix.Kill(pid, 0), unix.ESRCH) { // the system takes a moment to remove it
-		time.Sleep(10 * time.Millisecond)
-	}
+	try.Until(t, "the system has removed the child", func(context.Context) error {
+		if !errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
+			return fmt.Errorf("process %d exists", pid)
+		}
+		return nil
+	})
 }

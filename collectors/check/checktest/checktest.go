@@ -17,6 +17,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // Env is the node that the test runs on, without a mesh.
@@ -154,12 +155,13 @@ func (s Seen) Has(want float64, name string, labels ...string) {
 func (c *Checker) Until(t testing.TB, what string, ok func(Seen) bool) Seen {
 	t.Helper()
 	var s Seen
-	for end := time.Now().Add(5 * time.Minute); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if s = c.Run(t); !s.Pending && ok(s) {
-			return s
+	try.Until(t, what, func(context.Context) error {
+		s = c.Run(t)
+		if s.Pending || !ok(s) {
+			return fmt.Errorf("%+v, pending: %v", s.Verdicts, s.Pending)
 		}
-	}
-	t.Fatalf("never: %s\nlast: %+v", what, s.Verdicts)
+		return nil
+	})
 	return s
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // ProbePod runs the server of a probe pod, whose sockets come from create, until the end of the test. It returns a
@@ -33,15 +34,13 @@ func ProbePod(t testing.TB, addr netip.Addr, create func(family, kind, protocol 
 		}
 	})
 	t.Cleanup(running.Wait)
-	for ctx.Err() == nil {
-		if pod, err := probepod.Connect(path); err == nil {
-			t.Cleanup(pod.Close)
-			return pod, path
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.FailNow()
-	return nil, ""
+	var pod *probepod.Pod
+	try.Must(t, try.Every(10*time.Millisecond).Wait(ctx, "the probe pod listens", func(context.Context) error {
+		pod, err = probepod.Connect(path)
+		return err
+	}))
+	t.Cleanup(pod.Close)
+	return pod, path
 }
 
 // DeafSocket creates a socket that receives no packet, as in a pod that is cut off.
