@@ -3,7 +3,6 @@ package inventory
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -39,8 +38,7 @@ type skips map[string]string
 func (s *state) lastScanOf(file string) time.Time {
 	last := s.Scanned
 	for path, since := range s.Skipped {
-		isInside := file == path || strings.HasPrefix(file, path+"/")
-		if isInside && since.Before(last) {
+		if nodefiles.IsInside(file, path) && since.Before(last) {
 			last = since
 		}
 	}

@@ -72,3 +72,14 @@ func TestScanThatDoesNotFinish(t *testing.T) {
 		}
 	})
 }
+
+func TestLastScanOfAFileInASkippedDirectory(t *testing.T) {
+	now := time.Now()
+	earlier := now.Add(-time.Hour)
+	for directory, want := range map[string]time.Time{"/": earlier, "/etc": earlier, "/etc/hosts": earlier, "/etc/host": now} {
+		s := state{Scanned: now, Skipped: map[string]time.Time{directory: earlier}}
+		if got := s.lastScanOf("/etc/hosts"); !got.Equal(want) {
+			t.Errorf("%s is skipped: got %v, want %v", directory, got, want)
+		}
+	}
+}

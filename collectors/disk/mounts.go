@@ -46,18 +46,8 @@ func searchMounts(table io.Reader, paths []string) ([]mounts.Mount, networkMount
 // hides reports whether a path is on the mount l and not on an earlier one. Of several mounts on one
 // point the last one counts.
 func hides(l, earlier mounts.Line, path string) bool {
-	return contains(l.Point, path) && len(l.Point) >= len(earlier.Point)
+	return nodefiles.IsInside(path, l.Point) && len(l.Point) >= len(earlier.Point)
 }
 
 // imageTypes are the types of file systems that can never be written to.
 var imageTypes = map[string]bool{"squashfs": true, "erofs": true, "iso9660": true, "cramfs": true}
-
-// contains reports whether a path is the directory or below it.
-func contains(dir, path string) bool {
-	if dir == "/" {
-		return true
-	}
-	below, isPrefix := strings.CutPrefix(path, dir)
-	isWholeName := below == "" || below[0] == '/'
-	return isPrefix && isWholeName
-}

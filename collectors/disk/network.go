@@ -62,7 +62,7 @@ func (all *networkMounts) add(line mounts.Line) {
 // isOfKubelet reports whether the kubelet and pods use a mount point. k0s and MicroK8s have the
 // directory of the kubelet elsewhere.
 func isOfKubelet(path string) bool {
-	return contains("/var/lib/kubelet", path) || strings.Contains(path, "/kubelet/pods/")
+	return nodefiles.IsInside(path, "/var/lib/kubelet") || strings.Contains(path, "/kubelet/pods/")
 }
 
 // networkFileSystem is a network file system of which only is checked whether it responds.
@@ -142,7 +142,7 @@ func (c *checker) judgeNetwork(r *check.Report, network []*networkFileSystem, sy
 	for _, n := range network {
 		subject := n.subject()
 		problem := n.problem(c.Thresholds.Stuck.Warning)
-		isBelowOther := slices.ContainsFunc(hanging, func(point string) bool { return point != n.path && contains(point, n.path) })
+		isBelowOther := slices.ContainsFunc(hanging, func(point string) bool { return point != n.path && nodefiles.IsInside(n.path, point) })
 		if problem == "" || reported[subject] || isBelowOther {
 			continue
 		}

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 )
@@ -29,8 +28,7 @@ func IsHang(err error) bool { return errors.As(err, new(*HangError)) }
 // Hanging returns the paths of the node that are known not to respond, each once, without those below them.
 func (f Files) Hanging() (all []*HangError) {
 	for _, h := range hangs.current() {
-		_, isOnNode := cutDirectory(h.local, f.Path("/"))
-		if isOnNode && hangs.find(h.local) == h {
+		if IsInside(h.local, f.Path("/")) && hangs.find(h.local) == h {
 			all = append(all, f.describeHang(h))
 		}
 	}
@@ -126,9 +124,8 @@ func (list *hangList) current() []*hang {
 func (list *hangList) find(local string) (found *hang) {
 	all := list.current()
 	for _, h := range all {
-		rest, hasPrefix := strings.CutPrefix(local, h.local)
-		isOnTheWay := hasPrefix && (rest == "" || rest[0] == '/')
-		if isOnTheWay && (found == nil || len(h.local) < len(found.local)) {
+		isHigher := found == nil || len(h.local) < len(found.local)
+		if isHigher && IsInside(local, h.local) {
 			found = h
 		}
 	}
@@ -165,7 +162,7 @@ func (tables mountTables) leadingTo(local string) (mounts []mount) {
 		tables[process] = readMounts(process)
 	}
 	for _, m := range tables[process] {
-		if _, isInside := cutDirectory(path, m.point); isInside {
+		if IsInside(path, m.point) {
 			mounts = append(mounts, m)
 		}
 	}

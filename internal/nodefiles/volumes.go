@@ -74,12 +74,6 @@ func findDirectory(directory string, mounts []mount, root string) []string {
 	return paths
 }
 
-// cutDirectory returns "/b" for the path "/a/b" and the directory "/a", and whether the path is in the directory.
-func cutDirectory(path, directory string) (rest string, isInside bool) {
-	rest, isInside = strings.CutPrefix(path+"/", strings.TrimSuffix(directory, "/")+"/")
-	return filepath.Join("/", rest), isInside
-}
-
 // mount is the beginning of a line of mountinfo.
 type mount struct {
 	device    string // "8:1"
