@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
 	"github.com/grapevine-mesh/grapevine/internal/mounts"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
@@ -24,8 +25,8 @@ func findMounts(files nodefiles.Files, paths []string) ([]mounts.Mount, networkM
 // 100,000 mounts.
 func searchMounts(table io.Reader, paths []string) ([]mounts.Mount, networkMounts) {
 	var network networkMounts
-	lines := make([]mounts.Line, len(paths))
-	for line := range mounts.Lines(table) {
+	lines := make([]mountinfo.Line, len(paths))
+	for line := range mountinfo.Lines(table) {
 		for i, path := range paths {
 			if hides(line, lines[i], path) {
 				lines[i] = line
@@ -37,7 +38,7 @@ func searchMounts(table io.Reader, paths []string) ([]mounts.Mount, networkMount
 	for i, line := range lines {
 		mounted[i] = mounts.Mount{Point: paths[i], Device: "unknown", Type: "unknown"}
 		if line.Point != "" {
-			mounted[i] = line.Decode()
+			mounted[i] = mounts.Decode(line)
 		}
 	}
 	return mounted, network
@@ -45,7 +46,7 @@ func searchMounts(table io.Reader, paths []string) ([]mounts.Mount, networkMount
 
 // hides reports whether a path is on the mount l and not on an earlier one. Of several mounts on one
 // point the last one counts.
-func hides(l, earlier mounts.Line, path string) bool {
+func hides(l, earlier mountinfo.Line, path string) bool {
 	return nodefiles.IsInside(path, l.Point) && len(l.Point) >= len(earlier.Point)
 }
 

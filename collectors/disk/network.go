@@ -14,6 +14,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
 	"github.com/grapevine-mesh/grapevine/internal/mounts"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/text"
@@ -29,9 +30,8 @@ var networkTypes = map[string]bool{
 }
 
 // isNetwork is also true for FUSE: such a file system hangs when the program behind it does.
-func isNetwork(l mounts.Line) bool {
-	fsType := l.Type()
-	return networkTypes[fsType] || fsType == "fuse" || strings.HasPrefix(fsType, "fuse.")
+func isNetwork(l mountinfo.Line) bool {
+	return networkTypes[l.Type] || l.Type == "fuse" || strings.HasPrefix(l.Type, "fuse.")
 }
 
 // networkMount is a mount of a network file system.
@@ -45,7 +45,7 @@ type networkMounts []networkMount
 
 // add takes in the next line of the mount table. A mount hides earlier ones on the same point. Of several
 // mounts of one file system, one that the kubelet uses counts, or else the first.
-func (all *networkMounts) add(line mounts.Line) {
+func (all *networkMounts) add(line mountinfo.Line) {
 	*all = slices.DeleteFunc(*all, func(m networkMount) bool { return m.path == line.Point })
 	if !isNetwork(line) {
 		return
@@ -53,9 +53,9 @@ func (all *networkMounts) add(line mounts.Line) {
 	known := slices.IndexFunc(*all, func(m networkMount) bool { return m.Number == line.Number })
 	switch {
 	case known < 0 && len(*all) <= maxNetwork: // one more shows that the limit is exceeded
-		*all = append(*all, networkMount{line.Decode(), line.Point})
+		*all = append(*all, networkMount{mounts.Decode(line), line.Point})
 	case known >= 0 && isOfKubelet(line.Point) && !isOfKubelet((*all)[known].path):
-		(*all)[known] = networkMount{line.Decode(), line.Point}
+		(*all)[known] = networkMount{mounts.Decode(line), line.Point}
 	}
 }
 

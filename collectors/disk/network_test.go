@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
 	"github.com/grapevine-mesh/grapevine/internal/mounts"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
@@ -36,7 +37,7 @@ func envWith(t *testing.T, points ...string) (env *check.Env, update func(points
 		try.Must(t, err)
 		var own strings.Builder
 		for content := range strings.Lines(string(table)) {
-			line, ok := mounts.ParseLine(content)
+			line, ok := mountinfo.Parse(content)
 			if ok && (!isNetwork(line) || slices.Contains(points, line.Point)) {
 				own.WriteString(content)
 			}

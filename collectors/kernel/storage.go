@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
 	"github.com/grapevine-mesh/grapevine/internal/mounts"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
@@ -94,7 +95,7 @@ func readDeviceUses(files nodefiles.Files) (uses []*deviceUse, err error) {
 	}
 	defer table.Close()
 	byDevice := map[string]*deviceUse{}
-	for line := range mounts.Lines(table) {
+	for line := range mountinfo.Lines(table) {
 		mount, hasDevice := deviceMount(line)
 		if !hasDevice || len(uses) == maxMountedDevices {
 			continue
@@ -114,13 +115,13 @@ func readDeviceUses(files nodefiles.Files) (uses []*deviceUse, err error) {
 	return uses, nil
 }
 
-func deviceMount(line mounts.Line) (mounts.Mount, bool) {
-	if fsType := line.Type(); fsType == "overlay" || fsType == "tmpfs" || fsType == "nsfs" {
+func deviceMount(line mountinfo.Line) (mounts.Mount, bool) {
+	if line.Type == "overlay" || line.Type == "tmpfs" || line.Type == "nsfs" {
 		return mounts.Mount{}, false // most lines are of these types, and not worth decoding
 	}
-	mount := line.Decode()
-	if raw := line.RawDevice(); raw != "" {
-		mount.Device = "/dev/" + raw
+	mount := mounts.Decode(line)
+	if line.Type == "devtmpfs" && line.Root != "/" { // the file of a device, as for a volume without a file system
+		mount.Device = "/dev" + line.Root
 	}
 	return mount, strings.HasPrefix(mount.Device, "/dev/")
 }

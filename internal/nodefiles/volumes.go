@@ -1,12 +1,13 @@
 package nodefiles
 
 import (
-	"bufio"
 	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
 )
 
 // Volumes has the path on the node for each mount point of a container. It is nil for a program that sees the files
@@ -84,9 +85,6 @@ type mount struct {
 // maxMounts limits what is kept of a mount table. The mounts of pods do not count.
 const maxMounts = 2000
 
-// UnescapeMount undoes the octal escapes of mountinfo.
-var UnescapeMount = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\043`, "#", `\134`, `\`).Replace
-
 // mountsOfPods are parts of the mount points that the kubelet and the container runtimes create.
 var mountsOfPods = []string{"/kubelet/pods/", "/kubelet/plugins/", "/io.containerd.", "/containers/storage/", "/run/netns/"}
 
@@ -97,16 +95,15 @@ func readMounts(process string) []mount {
 		return nil // it has ended
 	}
 	defer table.Close()
-	lines := bufio.NewScanner(table)
-	lines.Buffer(nil, maxFileSize)
 	var mounts []mount
-	for len(mounts) < maxMounts && lines.Scan() {
-		fields := strings.SplitN(lines.Text(), " ", 6) // "ID parent device directory point ..."
-		if len(fields) < 6 || slices.ContainsFunc(mountsOfPods, func(part string) bool { return strings.Contains(fields[4], part) }) {
-			continue
+	for line := range mountinfo.Lines(table) {
+		if len(mounts) == maxMounts {
+			break
 		}
-		directory := strings.TrimSuffix(fields[3], "//deleted") // a mounted file that has been replaced
-		mounts = append(mounts, mount{device: fields[2], directory: UnescapeMount(directory), point: UnescapeMount(fields[4])})
+		if !slices.ContainsFunc(mountsOfPods, func(part string) bool { return strings.Contains(line.Point, part) }) {
+			directory := strings.TrimSuffix(line.Root, "//deleted") // a mounted file that has been replaced
+			mounts = append(mounts, mount{device: line.Number, directory: directory, point: line.Point})
+		}
 	}
 	return mounts
 }

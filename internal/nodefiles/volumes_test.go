@@ -10,17 +10,21 @@ import (
 
 func TestPathsOfAProcess(t *testing.T) {
 	files := process("etcd", "0::/kubepods/pod"+staticUID+"/1", []string{"etcd"}, nil)
-	files["/proc/4711/mountinfo"] = `1 0 0:90 / / rw
-2 1 8:1 / /rootfs rw
-3 2 8:2 / /rootfs/mnt/volume rw
-4 1 8:2 /my\040data /data rw
-5 1 8:1 /etc/ca.crt//deleted /ca.crt ro
-6 1 8:1 /disk /var/lib/etcd rw
-7 1 8:3 / /unknown rw
+	files["/proc/4711/mountinfo"] = `1 0 0:90 / / rw - overlay overlay rw
+2 1 8:1 / /rootfs rw - ext4 /dev/sda1 rw
+3 2 8:2 / /rootfs/mnt/volume rw - ext4 /dev/sda2 rw
+4 1 8:2 /my\040data /data rw - ext4 /dev/sda2 rw
+5 1 8:1 /etc/ca.crt//deleted /ca.crt ro - ext4 /dev/sda1 rw
+6 1 8:1 /disk /var/lib/etcd rw - ext4 /dev/sda1 rw
+7 1 8:3 / /unknown rw - ext4 /dev/sda3 rw
 `
 	files["/proc/self/mountinfo"] = ""
 	node := newNode(t, files)
-	own := "1 0 8:1 /etc /e rw\n2 1 8:1 / ROOT rw\n3 2 8:2 / ROOT/mnt/volume rw\n4 2 8:1 /disk ROOT/var/lib/etcd rw\n"
+	own := `1 0 8:1 /etc /e rw - ext4 /dev/sda1 rw
+2 1 8:1 / ROOT rw - ext4 /dev/sda1 rw
+3 2 8:2 / ROOT/mnt/volume rw - ext4 /dev/sda2 rw
+4 2 8:1 /disk ROOT/var/lib/etcd rw - ext4 /dev/sda1 rw
+`
 	try.Must(t, os.WriteFile(node.Path("/proc/self/mountinfo"), []byte(strings.ReplaceAll(own, "ROOT", node.Root)), 0o600))
 	try.Must(t, os.Symlink("/data", node.Path("/proc/4711/cwd")))
 	etcd := node.runningCommands("etcd")[0]
