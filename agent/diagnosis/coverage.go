@@ -78,7 +78,7 @@ func missingChecks(v *clusterview.View) []Gap {
 	}
 	// A compact node does not know the checks of agents of version 0.2.0.
 	if unknown := lists[""]; unknown > 0 && len(missing) > 0 {
-		return []Gap{{"unknown", fmt.Sprintf("unknown (no list of checks from %s)", countOf(unknown, "node"))}}
+		return []Gap{{"unknown", fmt.Sprintf("unknown (no list of checks from %s)", text.Plural(unknown, "node"))}}
 	}
 	return missing
 }
@@ -101,7 +101,7 @@ func untested(v *clusterview.View) (gaps []Gap) {
 	for _, subject := range slices.Sorted(maps.Keys(reasons)) {
 		what := text.Clip(subject, 60)
 		if nodes := len(reasons[subject]); nodes < up {
-			what += " on " + countOf(nodes, "node")
+			what += " on " + text.Plural(nodes, "node")
 		}
 		gaps = append(gaps, Gap{"untested", fmt.Sprintf("%s (%s)", what, text.Clip(reasons[subject][0], 100))})
 	}
@@ -146,7 +146,7 @@ func (c *Coverage) describeNodes() string {
 		}
 		parts = append(parts, state+": "+names)
 	}
-	return fmt.Sprintf("%s without an agent (%s)", countOf(c.NodesWithoutAgent, "node"), strings.Join(parts, "; "))
+	return fmt.Sprintf("%s without an agent (%s)", text.Plural(c.NodesWithoutAgent, "node"), strings.Join(parts, "; "))
 }
 
 func (c *Coverage) describe() string {
@@ -158,14 +158,7 @@ func (c *Coverage) describe() string {
 		sentences = append(sentences, "Not covered: "+strings.Join(gaps, ", ")+".")
 	}
 	if c.Muted > 0 {
-		sentences = append(sentences, countOf(c.Muted, "finding")+" muted.")
+		sentences = append(sentences, text.Plural(c.Muted, "finding")+" muted.")
 	}
 	return strings.Join(sentences, " ")
-}
-
-func countOf(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -187,11 +187,7 @@ func nodesLine(s *diagnosis.Status) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, status))
 		}
 	}
-	nodes := "nodes"
-	if len(s.Nodes) == 1 {
-		nodes = "node"
-	}
-	line := fmt.Sprintf("%d %s: %s. As seen from %s", len(s.Nodes), nodes, cmp.Or(strings.Join(parts, ", "), "none known"), s.Node)
+	line := fmt.Sprintf("%s: %s. As seen from %s", text.Plural(len(s.Nodes), "node"), cmp.Or(strings.Join(parts, ", "), "none known"), s.Node)
 	if len(s.Nodes) > 1 && len(s.Partition.Reached) == 1 {
 		line += "; it reaches no other agent"
 	}

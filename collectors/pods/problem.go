@@ -86,7 +86,7 @@ func findWaitingProblem(container corev1.ContainerStatus, lastError string) *pro
 	switch {
 	case status.Reason == "CrashLoopBackOff":
 		return &problem{status.Reason, func(s *check.Subject) *check.Finding {
-			return s.Critical("crashes repeatedly: container %s, %s%s", container.Name, describeRestarts(container), describeLastExit(container)).Is(fault.Crashes)
+			return s.Critical("crashes repeatedly: container %s, %s%s", container.Name, text.Plural(int(container.RestartCount), "restart"), describeLastExit(container)).Is(fault.Crashes)
 		}}
 	case slices.Contains(imageReasons, status.Reason):
 		failure = "cannot pull an image"
@@ -98,13 +98,6 @@ func findWaitingProblem(container corev1.ContainerStatus, lastError string) *pro
 	return &problem{status.Reason, func(s *check.Subject) *check.Finding {
 		return s.Critical("%s: container %s, %s, %s", failure, container.Name, status.Reason, podstart.Quote(cmp.Or(lastError, status.Message))).Is(fault.NeverRan)
 	}}
-}
-
-func describeRestarts(container corev1.ContainerStatus) string {
-	if container.RestartCount == 1 {
-		return "1 restart"
-	}
-	return fmt.Sprintf("%d restarts", container.RestartCount)
 }
 
 // describeLastExit continues a sentence about a container. It is empty if the container has not exited yet.

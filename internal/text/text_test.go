@@ -56,6 +56,14 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
+func TestPlural(t *testing.T) {
+	for n, want := range []string{"0 nodes", "1 node", "2 nodes"} {
+		if got := Plural(n, "node"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestList(t *testing.T) {
 	for want, names := range map[string][]string{
 		"":                nil,

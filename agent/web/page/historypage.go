@@ -63,11 +63,11 @@ func (h *historyPage) Headline() string {
 	case len(h.Causes) == 1:
 		return h.Causes[0].Headline()
 	case len(h.Causes) > 1:
-		return formatCount(len(h.Causes), "cause") + " in " + text.Duration(h.To.Sub(h.From))
+		return text.Plural(len(h.Causes), "cause") + " in " + text.Duration(h.To.Sub(h.From))
 	case len(h.Others) == 1:
 		return h.Others[0].Headline()
 	case len(h.Others) > 1:
-		return formatCount(len(h.Others), "problem") + " without a known cause"
+		return text.Plural(len(h.Others), "problem") + " without a known cause"
 	case len(h.Omissions) > 0:
 		return "The history is incomplete"
 	case len(h.Gaps) > 0:
@@ -147,7 +147,7 @@ func (h *historyPage) Row(p *history.Problem) pastRow {
 	if len(p.Nodes) == 1 {
 		row.Where = p.Nodes[0]
 	} else if len(p.Nodes) > 1 {
-		row.Where = formatCount(p.NodeCount(), "node")
+		row.Where = text.Plural(p.NodeCount(), "node")
 	}
 	if len(p.Nodes) == 1 && h.Node == "" {
 		row.OfNode = historyLink(h.timeRange, p.Nodes[0], h.Check)

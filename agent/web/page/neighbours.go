@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // neighbour is a node that another one probes, or that probes it.
@@ -72,7 +73,7 @@ func (p *nodePage) Reach() string {
 	case probed == 0:
 		return "Nobody has probed it lately."
 	case lossy > 0:
-		return fmt.Sprintf("%d of %s lose packets.", lossy, formatCount(probed, "path"))
+		return fmt.Sprintf("%d of %s lose packets.", lossy, text.Plural(probed, "path"))
 	}
-	return fmt.Sprintf("No packet is lost on %s. The slowest answer takes %s.", formatCount(probed, "path"), shortSeconds(slowest))
+	return fmt.Sprintf("No packet is lost on %s. The slowest answer takes %s.", text.Plural(probed, "path"), shortSeconds(slowest))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // checkGroups has the checks of each of fault.Areas. It is the order of the columns in the table of nodes.
@@ -146,7 +147,7 @@ func countVersions(nodes []diagnosis.Node) string {
 	}
 	var texts []string
 	for version, n := range counts {
-		texts = append(texts, version+" on "+formatCount(n, "node"))
+		texts = append(texts, version+" on "+text.Plural(n, "node"))
 	}
 	slices.Sort(texts)
 	return strings.Join(texts, ", ")

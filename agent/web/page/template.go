@@ -2,7 +2,6 @@ package page
 
 import (
 	"embed"
-	"fmt"
 	"html/template"
 	"io/fs"
 	"math"
@@ -35,7 +34,7 @@ var templateFunctions = template.FuncMap{
 	"groupList":     func(groups ...diagnosis.Group) []diagnosis.Group { return groups },
 	"duration":      formatSeconds,
 	"timeUntil":     func(t, now time.Time) string { return text.Duration(t.Sub(now)) },
-	"count":         formatCount,
+	"count":         text.Plural,
 	"nodeList":      func(names []string) string { return text.List(names, 8) },
 	"shortWhere":    shortWhere,
 	"unbroken":      unbroken,
@@ -59,21 +58,13 @@ func formatSeconds(s float64) string {
 	return text.Duration(time.Duration(math.Ceil(s)) * time.Second)
 }
 
-// formatCount returns "1 node" or "2 nodes".
-func formatCount(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
 // shortWhere names the nodes if that fits into a narrow column, and else counts them.
 func shortWhere(nodes []string) string {
 	names := diagnosis.ShortNodes(nodes)
 	if len(nodes) == 1 || len(names) <= 16 {
 		return names
 	}
-	return formatCount(len(nodes), "node")
+	return text.Plural(len(nodes), "node")
 }
 
 // isLong reports whether a command needs the width of the page.
