@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"sync"
 	"time"
 
@@ -13,12 +12,17 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/mask"
+	"github.com/grapevine-mesh/grapevine/internal/sharedcall"
 )
 
 const (
 	// observeTimeout limits the checks of one node, and askTimeout the request for them.
 	observeTimeout = 5 * time.Second
 	askTimeout     = 6 * time.Second
+	// minAskInterval limits how often a node is asked, however many clients poll.
+	minAskInterval = time.Second
+	// maxAsked is for how many nodes that interval is kept.
+	maxAsked = 1000
 	// MaxAnswerTime is how long Gate.Ask may take: it waits for earlier requests before it makes its own.
 	MaxAnswerTime = 2*askTimeout + minAskInterval
 	// maxWitnesses is how many workers are asked about their DNS servers, and how many about members of etcd.
@@ -45,21 +49,17 @@ type Config struct {
 type Gate struct {
 	cfg     Config
 	servers servers
-	own     *freshState
-
-	mu     sync.Mutex
-	others map[string]*freshState // by node
+	states  *sharedcall.Calls[State] // by node; never from before the question
 }
 
 // New returns a Gate. It does nothing until it is asked.
 func New(cfg Config) *Gate {
-	return &Gate{cfg: cfg, own: newFreshState(), others: map[string]*freshState{}}
+	return &Gate{cfg: cfg, states: sharedcall.New[State](sharedcall.Limits{MinInterval: minAskInterval, MaxKeys: maxAsked})}
 }
 
 // Ask has the nodes that matter check their components now, and judges what they find.
 func (g *Gate) Ask(ctx context.Context, q Question) Answer {
 	c, _ := g.lastReported()
-	g.forgetUnknown(c)
 	asked := nodesToAsk(c, q)
 	var requests sync.WaitGroup
 	for i := range c.Nodes {
@@ -159,13 +159,7 @@ func (g *Gate) stateOfNode(ctx context.Context, node string) (State, error) {
 	if node == g.cfg.Node {
 		return g.OwnState(ctx)
 	}
-	g.mu.Lock()
-	if g.others[node] == nil {
-		g.others[node] = newFreshState()
-	}
-	shared := g.others[node]
-	g.mu.Unlock()
-	return shared.get(ctx, func(ctx context.Context) (State, error) {
+	return g.states.Get(ctx, node, func(ctx context.Context) (State, error) {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
 		state, err := g.cfg.AskNode(ctx, node)
@@ -176,19 +170,9 @@ func (g *Gate) stateOfNode(ctx context.Context, node string) (State, error) {
 	})
 }
 
-func (g *Gate) forgetUnknown(c *Cluster) {
-	isKnown := make(map[string]bool, len(c.Nodes))
-	for i := range c.Nodes {
-		isKnown[c.Nodes[i].Name] = true
-	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	maps.DeleteFunc(g.others, func(node string, _ *freshState) bool { return !isKnown[node] })
-}
-
 // OwnState checks the components of this node now.
 func (g *Gate) OwnState(ctx context.Context) (State, error) {
-	return g.own.get(ctx, func(ctx context.Context) (State, error) {
+	return g.states.Get(ctx, g.cfg.Node, func(ctx context.Context) (State, error) {
 		found, err := g.cfg.Checker.Observe(ctx, checks, observeTimeout)
 		if err != nil {
 			return State{}, errors.New(mask.Secrets(err.Error()))

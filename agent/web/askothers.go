@@ -91,7 +91,9 @@ func (s *server) reportOf(ctx context.Context, node string) (*page.NodeReport, e
 	case s.DialNode == nil:
 		return nil, errors.New("this node cannot ask others")
 	}
-	return s.reports.get(ctx, node, func(ctx context.Context) (*page.NodeReport, error) {
+	return s.reports.Get(ctx, node, func(ctx context.Context) (*page.NodeReport, error) {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
 		if s.questions.acquire(ctx) != nil {
 			return nil, errors.New("too many other nodes are being asked")
 		}
@@ -130,7 +132,9 @@ func (s *server) currentNetwork(ctx context.Context, pods bool) *page.Network {
 	if pods {
 		path += "?of=pods"
 	}
-	network, err := s.networks.get(ctx, path, func(ctx context.Context) (*page.Network, error) {
+	network, err := s.networks.Get(ctx, path, func(ctx context.Context) (*page.Network, error) {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
 		network := &page.Network{}
 		return network, getFromNode(ctx, s.DialKeeper, path, network)
 	})

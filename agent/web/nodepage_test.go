@@ -2,7 +2,7 @@ package web
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"strings"
@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/agent/web/page"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -106,26 +105,27 @@ func TestNodePageInLargeCluster(t *testing.T) {
 // A node that does not answer costs two seconds, however many people look at it.
 func TestNodeThatDoesNotAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dialed := 0
-		var reports sharedCalls[*page.NodeReport]
-		ask := func(ctx context.Context) (*page.NodeReport, error) {
-			dialed++
+		var dialed atomic.Int32
+		cfg := configFor(webtest.Cluster{Nodes: 3}, "a-01")
+		cfg.DialNode = func(ctx context.Context, _ string) (net.Conn, error) {
+			dialed.Add(1)
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
+		s := newServer(cfg)
 		begin := time.Now()
 		for range 10 {
-			go func() { _, _ = reports.get(t.Context(), "a", ask) }()
+			go func() { _, _ = s.reportOf(t.Context(), "b-01") }()
 		}
 		synctest.Wait()
-		_, err := reports.get(t.Context(), "a", ask)
-		if took := time.Since(begin); !errors.Is(err, context.DeadlineExceeded) || took != askTimeout || dialed != 1 {
-			t.Errorf("%v after %v and %d attempts", err, took, dialed)
+		_, err := s.reportOf(t.Context(), "b-01")
+		if took := time.Since(begin); fmt.Sprint(err) != "it has not answered within 2s" || took != askTimeout || dialed.Load() != 1 {
+			t.Errorf("%v after %v and %d attempts", err, took, dialed.Load())
 		}
 		time.Sleep(updateInterval)
-		_, _ = reports.get(t.Context(), "a", ask)
-		if dialed != 2 {
-			t.Errorf("%d attempts after the next update", dialed)
+		_, _ = s.reportOf(t.Context(), "b-01")
+		if dialed.Load() != 2 {
+			t.Errorf("%d attempts after the next update", dialed.Load())
 		}
 	})
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/web/page"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/sharedcall"
 )
 
 // Paths that the command line requests.
@@ -101,8 +102,8 @@ type server struct {
 	past       pastReader
 	lookups    slots // see lookUp
 	questions  slots
-	reports    sharedCalls[*page.NodeReport]
-	networks   sharedCalls[*page.Network]
+	reports    *sharedcall.Calls[*page.NodeReport]
+	networks   *sharedcall.Calls[*page.Network]
 
 	heldMemory   *fairLimit // of responses that are being sent, in bytes
 	scrapeMemory *fairLimit // the same for scrapes of the whole cluster
@@ -114,7 +115,13 @@ type server struct {
 // New returns the handler for all clients, and the one for other nodes, which pass on scrapes to this one, and
 // ask it for its measured values. It starts nothing.
 func New(cfg Config) (all, passedOn http.Handler) {
-	s := &server{
+	s := newServer(cfg)
+	s.registerMetrics()
+	return recoverPanics(s.limitRequests(s.routes()), cfg.Logger), recoverPanics(s.routesForNodes(), cfg.Logger)
+}
+
+func newServer(cfg Config) *server {
+	return &server{
 		Config:       cfg,
 		openPages:    openPages{slots: make(chan struct{}, maxOpenPages)},
 		past:         pastReader{history: cfg.History},
@@ -122,11 +129,11 @@ func New(cfg Config) (all, passedOn http.Handler) {
 		scrapeMemory: newFairLimit(maxScrapeMemory),
 		questions:    make(slots, maxQuestions),
 		lookups:      make(slots, 1),
+		reports:      sharedcall.New[*page.NodeReport](answerLimits),
+		networks:     sharedcall.New[*page.Network](answerLimits),
 		wholeCluster: newSharedResponses(),
 		parts:        newSharedResponses(),
 	}
-	s.registerMetrics()
-	return recoverPanics(s.limitRequests(s.routes()), cfg.Logger), recoverPanics(s.routesForNodes(), cfg.Logger)
 }
 
 // scrapedTime is how long a scrape counts. It is longer than the usual intervals.
