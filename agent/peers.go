@@ -4,7 +4,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
 	"github.com/grapevine-mesh/grapevine/collectors/meshhealth"
 	"github.com/grapevine-mesh/grapevine/collectors/overlay"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
@@ -30,7 +29,7 @@ func (m checkMesh) Candidates(job string) (names []string) {
 	for i := range view.Nodes {
 		n := &view.Nodes[i]
 		isRunning := n.Up && n.Member.State != clusterview.Left
-		if isRunning && n.Name != view.Self && n.Snapshot.FactsOf(asker.CanAsk).About(job).Bool() {
+		if isRunning && n.Name != view.Self && n.Snapshot.FactsOf(health.CanAsk).About(job).Bool() {
 			names = append(names, n.Name)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net"
 	"slices"
-	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -107,14 +106,14 @@ type Node struct {
 // nodeOf returns a node as it has last reported.
 func nodeOf(v *clusterview.Node) Node {
 	snapshot := cmp.Or(v.Snapshot, v.Last)
-	installation := snapshot.FactsOf(health.Installation)
+	installation := v.Installation()
 	n := Node{
 		State:          stateOf(snapshot),
 		Name:           v.Name,
-		KubernetesName: snapshot.FactsOf(health.KubernetesNode).About("").Value,
+		KubernetesName: v.KubernetesName(),
 		IsDown:         !v.Up,
-		IsServer:       installation.About("role").Value == "server",
-		HasEtcd:        installation.About("etcdctl").Value != "",
+		IsServer:       installation.Server,
+		HasEtcd:        installation.Etcdctl != "",
 	}
 	n.Host, _, _ = net.SplitHostPort(v.Member.Gossip)
 	n.Maintenance = v.Member.Maintenance
@@ -125,18 +124,14 @@ func nodeOf(v *clusterview.Node) Node {
 		return n
 	case snapshot.Facts == nil:
 		n.Silence = "has not reported what it runs, which agents of version 0.2.0 and older cannot"
-		n.Unchecked = n.IsServer || hasCheck(snapshot, "etcd") || hasCheck(snapshot, "scheduler")
+		n.Unchecked = n.IsServer || v.Runs("etcd") || v.Runs("scheduler")
 	case n.IsServer:
-		n.Unchecked = !n.HasEtcd && !hasCheck(snapshot, "apiserver")
+		n.Unchecked = !n.HasEtcd && !v.Runs("apiserver")
 	}
 	if !v.Up {
 		n.Silence = "is down or cut off: it sends no data"
 	}
 	return n
-}
-
-func hasCheck(snapshot *health.Snapshot, check string) bool {
-	return slices.Contains(strings.Fields(snapshot.FactsOf(health.Checks).About("").Value), check)
 }
 
 func (n *Node) isCurrent() bool { return n.Silence == "" }

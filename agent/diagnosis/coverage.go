@@ -60,24 +60,19 @@ func coverageOf(v *clusterview.View, muted int) Coverage {
 
 // missingChecks returns the essential checks that run on no node. Nodes that are down count: they are reported as such.
 func missingChecks(v *clusterview.View) []Gap {
-	lists := map[string]int{} // most nodes have the same one
-	for i := range v.Nodes {
-		n := &v.Nodes[i]
-		checks := n.LastFacts(health.Checks).About("").Value
-		if checks != "" || n.OK > 0 {
-			lists[checks]++
-		}
-	}
 	missing := slices.Clone(essentialChecks)
-	for list := range lists {
-		checks := strings.Fields(list)
+	unknown := 0 // a compact node does not know the checks of agents of version 0.2.0
+	for i := 0; i < len(v.Nodes) && len(missing) > 0; i++ {
+		checks := v.Nodes[i].Checks()
+		if len(checks) == 0 && v.Nodes[i].OK > 0 {
+			unknown++
+		}
 		if slices.Contains(checks, "docker") {
 			checks = append(checks, "cri")
 		}
 		missing = slices.DeleteFunc(missing, func(g Gap) bool { return slices.Contains(checks, g.ID) })
 	}
-	// A compact node does not know the checks of agents of version 0.2.0.
-	if unknown := lists[""]; unknown > 0 && len(missing) > 0 {
+	if unknown > 0 && len(missing) > 0 {
 		return []Gap{{"unknown", fmt.Sprintf("unknown (no list of checks from %s)", text.Plural(unknown, "node"))}}
 	}
 	return missing

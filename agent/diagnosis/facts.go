@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -29,7 +28,7 @@ func worstByCheck(n *clusterview.Node, brief bool) map[string]health.Status {
 		}
 	}
 	if !brief {
-		for check := range strings.FieldsSeq(n.Snapshot.FactsOf(health.Checks).About("").Value) { // also those that are OK
+		for _, check := range n.Checks() { // also those that are OK
 			add(check, health.OK)
 		}
 	}

@@ -118,8 +118,8 @@ func TestDifferenceHints(t *testing.T) {
 					value = "2.1"
 					giveFacts(n, change.Change{Key: change.ParseKey(c.subject), Time: v.Time.Add(-time.Hour), Before: "2.0"}.Fact())
 				}
-				giveFacts(n, health.Fact{Name: change.Setup, Subject: c.subject, Value: value})
-				giveFacts(n, health.Fact{Name: change.Setup, Subject: "kubelet-file /differs-everywhere", Value: n.Name})
+				giveFacts(n, health.Fact{Name: health.Setup, Subject: c.subject, Value: value})
+				giveFacts(n, health.Fact{Name: health.Setup, Subject: "kubelet-file /differs-everywhere", Value: n.Name})
 			}
 			if got := replayedHints(t, v); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/change"
@@ -169,25 +168,16 @@ func (h *hintSearch) splitNodes(v *clusterview.View) (failing, healthy []cluster
 	hasProblem := func(r health.Result) bool { return r.Check == first.Check && r.Status != health.OK }
 	for _, n := range v.Nodes {
 		_, isFailing := h.began[n.Name]
-		isChecked := !first.reported || runsCheck(&n, first.Check)
+		isChecked := !first.reported || n.Runs(first.Check)
 		if isFailing {
 			failing = append(failing, n)
 		} else if isChecked && n.Up && n.Snapshot != nil && !slices.ContainsFunc(n.Snapshot.Results, hasProblem) {
 			healthy = append(healthy, n)
 		}
 	}
-	isWorker := func(n clusterview.Node) bool { return !runsCheck(&n, "etcd") && !runsCheck(&n, "scheduler") }
+	isWorker := func(n clusterview.Node) bool { return !n.Runs("etcd") && !n.Runs("scheduler") }
 	if !slices.ContainsFunc(failing, isWorker) {
 		healthy = slices.DeleteFunc(healthy, isWorker)
 	}
 	return failing, healthy
-}
-
-func runsCheck(n *clusterview.Node, check string) bool {
-	for name := range strings.FieldsSeq(n.LastFacts(health.Checks).About("").Value) {
-		if name == check {
-			return true
-		}
-	}
-	return false
 }

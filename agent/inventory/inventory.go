@@ -123,7 +123,7 @@ func (t *Tracker) LastChange() time.Time {
 func (t *Tracker) Complete(s *health.Snapshot) {
 	var reported, others health.Facts
 	for _, f := range s.Facts.Sorted() {
-		if f.Name == change.Setup {
+		if f.Name == health.Setup {
 			reported = append(reported, f)
 		} else {
 			others = append(others, f)

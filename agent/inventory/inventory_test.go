@@ -111,7 +111,7 @@ func TestUnknownIsNoChange(t *testing.T) {
 	tracker := newTracker(t)
 	var got []string
 	for _, version := range []string{"v1", "", "v1", "", "v2"} {
-		tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: change.Setup, Subject: "version kubelet", Value: version}}})
+		tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: health.Setup, Subject: "version kubelet", Value: version}}})
 		got = edit(t, tracker, "true")
 	}
 	if !slices.Equal(got, []string{"kubelet (v1 to v2)"}) {

@@ -49,7 +49,7 @@ func TestReleasedInventory(t *testing.T) {
 			if !slices.Equal(slices.Sorted(slices.Values(changes)), slices.Sorted(slices.Values(want.changes))) {
 				t.Errorf("with %s, the changes are %q, want %q", driver, changes, want.changes)
 			}
-			checksum := health.Fact{Name: change.Setup, Subject: change.Subject(change.KubeletFile, config), Value: want.checksum}
+			checksum := health.Fact{Name: health.Setup, Subject: change.Subject(change.KubeletFile, config), Value: want.checksum}
 			if !slices.Contains(snapshot.Facts, checksum) {
 				t.Errorf("with %s, %+v is not in %+v", driver, checksum, snapshot.Facts)
 			}

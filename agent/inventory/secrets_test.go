@@ -30,7 +30,7 @@ func TestLoginInImageOfPod(t *testing.T) {
 	tracker := newTracker(t)
 	var got []string
 	for _, image := range []string{"ci:hunter@registry/dns:v1", "ci:hunter2@registry/dns:v1", "ci:hunter2@registry/dns:v2"} {
-		tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: change.Setup, Subject: change.Subject(change.Image, "dns"), Value: image}}})
+		tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: health.Setup, Subject: change.Subject(change.Image, "dns"), Value: image}}})
 		got = edit(t, tracker, "true")
 	}
 	slices.Sort(got)

@@ -132,7 +132,7 @@ func (s *state) setup(found items) (facts health.Facts) {
 	}
 	for subject, value := range values {
 		if value != "" {
-			facts = append(facts, health.Fact{Name: change.Setup, Subject: strings.ToValidUTF8(subject, "?"), Value: value})
+			facts = append(facts, health.Fact{Name: health.Setup, Subject: strings.ToValidUTF8(subject, "?"), Value: value})
 		}
 	}
 	facts = facts.Sorted()

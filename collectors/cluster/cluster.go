@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 var (
@@ -127,7 +128,7 @@ func (c *checker) run(ctx context.Context, r *check.Report) error {
 func (c *checker) chooseServer(ctx context.Context, r *check.Report, isOnDuty bool) *server {
 	switch {
 	case c.ownServer != nil:
-		r.Fact(asker.CanAsk, serverJob, "true")
+		r.Fact(health.CanAsk, serverJob, "true")
 		return c.ownServer
 	case !isOnDuty || len(asker.Candidates(c.env, serverJob)) > 0:
 		c.remoteServer = nil

@@ -10,13 +10,14 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 // reportSetup reports what the node object says about versions, machine and taints.
 func reportSetup(r *check.Report, node *corev1.Node) {
 	add := func(kind change.Kind, name, value string) {
 		if value != "" {
-			r.Fact(change.Setup, change.Subject(kind, name), value)
+			r.Fact(health.Setup, change.Subject(kind, name), value)
 		}
 	}
 	info := &node.Status.NodeInfo

@@ -55,7 +55,7 @@ func (c *comparison) identify(members []clusterview.Node) {
 	nodeOf := make(map[string]string, len(members))
 	for i := range members {
 		member := &members[i]
-		name := cmp.Or(member.LastFacts(health.KubernetesNode).About("").Value, c.nodeOf[member.Name])
+		name := cmp.Or(member.KubernetesName(), c.nodeOf[member.Name])
 		namesake := c.list.nodes[strings.ToLower(member.Name)]
 		if name == "" && slices.Contains(namesake.addresses, addressOf(member)) {
 			name = namesake.name

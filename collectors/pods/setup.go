@@ -9,6 +9,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/change"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 var activePods = metrics.Gauge("active", "Pods on this node that have not finished, in all namespaces.")
@@ -33,7 +34,7 @@ func (c *checker) reportSetup(r *check.Report, pods []*corev1.Pod) {
 		}
 	}
 	for name, image := range images {
-		r.Fact(change.Setup, change.Subject(change.Image, name), image)
+		r.Fact(health.Setup, change.Subject(change.Image, name), image)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -29,7 +28,7 @@ func TestImageIsThatOfNewestSystemPod(t *testing.T) {
 		newPod("kube-system", "dns:3", 3, corev1.PodFailed),
 		newPod("shop", "dns:4", 4, corev1.PodRunning),
 	})
-	want := health.Facts{{Name: change.Setup, Subject: "image coredns", Value: "dns:2"}}
+	want := health.Facts{{Name: health.Setup, Subject: "image coredns", Value: "dns:2"}}
 	if got := report.Close(true).Facts; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -15,12 +15,6 @@ import (
 )
 
 const (
-	// changeFact is a Change as JSON. Its subject is the time in milliseconds and a checksum.
-	changeFact health.FactName = "change"
-	// clockFact is the time at which a problem got its status, by the clock of its node. Frames have the age of
-	// the same moment, so receivers can correct the times of changes. A wrong clock is itself a problem.
-	clockFact health.FactName = "clock-reference"
-
 	// minClockError is the least difference that is not just the delay of a frame.
 	minClockError = 2 * time.Second
 	maxText       = 240 // bytes
@@ -49,7 +43,7 @@ func (c Change) bounded() Change {
 func (c Change) Fact() health.Fact {
 	value, _ := json.Marshal(c.bounded()) // fails only after the year 9999
 	id := fmt.Sprintf("%d %08x", c.Time.UnixMilli(), crc32.ChecksumIEEE(value))
-	return health.Fact{Name: changeFact, Subject: id, Value: string(value)}
+	return health.Fact{Name: health.Change, Subject: id, Value: string(value)}
 }
 
 // ClockReference returns the facts that a node adds to its changes. It uses the oldest problem, so that they
@@ -59,7 +53,7 @@ func ClockReference(results []health.Result) (facts health.Facts) {
 	for i := range results {
 		if r := &results[i]; r.Status != health.OK && !r.Since.IsZero() && r.Since.Before(oldest) {
 			oldest = r.Since
-			facts = health.Facts{{Name: clockFact, Subject: r.Check + " " + r.Subject, Value: health.TimeValue(r.Since)}}
+			facts = health.Facts{{Name: health.ClockReference, Subject: r.Check + " " + r.Subject, Value: health.TimeValue(r.Since)}}
 		}
 	}
 	return facts
@@ -67,7 +61,7 @@ func ClockReference(results []health.Result) (facts health.Facts) {
 
 // clockCorrection returns what has to be added to the times of a node.
 func clockCorrection(s *health.Snapshot) time.Duration {
-	for _, reference := range s.FactsOf(clockFact) {
+	for _, reference := range s.FactsOf(health.ClockReference) {
 		check, subject, _ := strings.Cut(reference.Subject, " ")
 		for i := range s.Results {
 			r := &s.Results[i]
@@ -93,7 +87,7 @@ type Shared struct {
 func Of(n *clusterview.Node) (changes []Shared) {
 	snapshot := cmp.Or(n.Snapshot, n.Last)
 	correction := clockCorrection(snapshot)
-	for _, f := range snapshot.FactsOf(changeFact) {
+	for _, f := range snapshot.FactsOf(health.Change) {
 		written, _, _ := strings.Cut(f.Subject, " ")
 		// 45 bits end in the year 2527. JSON cannot express all later times.
 		if milliseconds, err := strconv.ParseInt(written, 10, 45); err == nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -26,7 +27,7 @@ type Variant struct {
 func Differences(nodes []clusterview.Node) []Difference {
 	all := map[string]map[string][]string{} // nodes by subject and value
 	for i := range nodes {
-		for _, f := range nodes[i].LastFacts(Setup) {
+		for _, f := range nodes[i].LastFacts(health.Setup) {
 			if all[f.Subject] == nil {
 				all[f.Subject] = map[string][]string{}
 			}
@@ -90,8 +91,8 @@ func Oddities(failing, healthy []clusterview.Node, matters func(Key) bool) (foun
 
 // hasOwnValue reports whether a node has a value that none of the others has. It mostly saves comparing all nodes.
 func hasOwnValue(n *clusterview.Node, others []clusterview.Node, matters func(Key) bool) bool {
-	for _, f := range n.LastFacts(Setup) {
-		hasSame := func(other clusterview.Node) bool { return slices.Contains(other.LastFacts(Setup), f) }
+	for _, f := range n.LastFacts(health.Setup) {
+		hasSame := func(other clusterview.Node) bool { return slices.Contains(other.LastFacts(health.Setup), f) }
 		if matters(ParseKey(f.Subject)) && !slices.ContainsFunc(others, hasSame) {
 			return len(others) > 0
 		}

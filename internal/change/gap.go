@@ -8,9 +8,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
-// gapFact is a Gap. Its value is the time, a space and the reason.
-const gapFact health.FactName = "change-gap"
-
 // Gap is a part of a node whose changes are not noticed at present.
 type Gap struct {
 	Path  string    // a file or a directory; empty: the whole node
@@ -30,14 +27,14 @@ func (g Gap) What() string {
 func (g Gap) Facts() health.Facts {
 	g.Path = text.Clip(g.Path, maxText)
 	return health.Facts{
-		{Name: gapFact, Subject: g.Path, Value: health.TimeValue(g.Since) + " " + g.Why},
+		{Name: health.ChangeGap, Subject: g.Path, Value: health.TimeValue(g.Since) + " " + g.Why},
 		{Name: health.Untested, Subject: g.What(), Value: g.Why},
 	}
 }
 
 // GapsOf returns the gaps of a node, with short and printable texts. s may be nil.
 func GapsOf(s *health.Snapshot) (gaps []Gap) {
-	for _, f := range s.FactsOf(gapFact) {
+	for _, f := range s.FactsOf(health.ChangeGap) {
 		since, why, _ := strings.Cut(f.Value, " ")
 		gaps = append(gaps, Gap{Path: text.Clip(f.Subject, 80), Since: health.Fact{Value: since}.Time(), Why: text.Clip(why, 50)})
 	}

@@ -8,11 +8,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/health"
 )
-
-// Setup is the name of the facts that say how a node is set up. Their subject is that of a Key.
-const Setup health.FactName = "setup"
 
 // Kind is a kind of thing that can change.
 type Kind string

@@ -3,7 +3,6 @@
 package clusterview
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -57,11 +56,6 @@ type Node struct {
 	OK       int // number of results that are OK
 	// Last is the newest report, however old. It is for the facts of a node that is down, and may be nil.
 	Last *health.Snapshot
-}
-
-// LastFacts returns the facts of that name which the node has last reported, even if it is down.
-func (n *Node) LastFacts(name health.FactName) health.Facts {
-	return cmp.Or(n.Snapshot, n.Last).FactsOf(name)
 }
 
 // Member is what the gossip says about a node.

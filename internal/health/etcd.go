@@ -7,12 +7,6 @@ import (
 	"strconv"
 )
 
-// The facts about etcd.
-const (
-	EtcdStateFact FactName = "etcd-state"   // by endpoint: an EtcdState
-	EtcdServers   FactName = "etcd-servers" // by endpoint that the API server of the node uses, unless on loopback: an EtcdPurpose
-)
-
 // EtcdPurpose says what a cluster of etcd stores. Other values than the constants name a resource or a program.
 type EtcdPurpose string
 

@@ -7,21 +7,6 @@ import (
 	"time"
 )
 
-// FactName says what a fact is about. Frames have these names, and agents pass on those that they do not know.
-type FactName string
-
-// The facts, with their subjects and values.
-const (
-	Installation      FactName = "installation"       // by property, such as "installer": its value
-	Checks            FactName = "checks"             // the checks that have results, separated by spaces
-	CertificateExpiry FactName = "certificate-expiry" // by path: a time
-	Serves            FactName = "serves"             // by component that the whole cluster needs: whether its instance on this node is ready
-	TopUsers          FactName = "top-users"          // by resource that is short: its largest users, for people
-	SmokeRun          FactName = "smoke-run"          // the time at which the last smoke test of this node began
-	SmokeSteps        FactName = "smoke-steps"        // the number of its steps; absent unless all of them have succeeded
-	Untested          FactName = "untested"           // by what this node cannot test, such as "pod network": why
-)
-
 // Fact is something that is true of a node, is neither good nor bad, and rarely changes. Name and Subject
 // identify it, on other nodes and at other times, too. A fact that is missing is not known.
 type Fact struct {

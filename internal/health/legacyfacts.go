@@ -11,13 +11,6 @@ import (
 // leave it out, because each series costs storage.
 const InstallationGauge = "grapevine_node_installation_info"
 
-// What the metrics of version 0.2.0 say about etcd. Later versions send EtcdStateFact.
-const (
-	EtcdVoters    FactName = "etcd-voters"     // by endpoint: the number of voting members that it has last listed
-	EtcdMember    FactName = "etcd-member"     // by endpoint that responds: the name of its member
-	EtcdHasLeader FactName = "etcd-has-leader" // by endpoint that responds: true or false
-)
-
 var gaugeOfFact = map[FactName]string{
 	Installation:      InstallationGauge,
 	Checks:            "grapevine_check_status",

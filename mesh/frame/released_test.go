@@ -80,7 +80,7 @@ func TestReleasedLogLineAndFacts(t *testing.T) {
 	if err != nil || HashOf(sent) != f.Facts {
 		t.Fatalf("facts with the hash %x, not %x: %v", HashOf(sent), f.Facts, err)
 	}
-	driver := health.Fact{Name: change.Setup, Subject: change.Subject(change.Setting, "kubelet cgroupDriver"), Value: "cgroupfs"}
+	driver := health.Fact{Name: health.Setup, Subject: change.Subject(change.Setting, "kubelet cgroupDriver"), Value: "cgroupfs"}
 	if !slices.Contains(facts, driver) {
 		t.Errorf("%+v is not in %+v", driver, facts)
 	}

@@ -17,8 +17,8 @@ func TestPagesShowErrorsChangesAndSetupAsText(t *testing.T) {
 	in := Input{Cluster: clusterview.View{Self: "a", Time: now, Complete: true}, Report: &NodeReport{Facts: nodeFacts{Pods: new(23)}}}
 	for _, name := range []string{"a", "b"} {
 		facts := health.Facts{
-			{Name: change.Setup, Subject: "taints taints", Value: "gpu:NoSchedule"},
-			{Name: change.Setup, Subject: "version kubelet", Value: "<" + name + ">"},
+			{Name: health.Setup, Subject: "taints taints", Value: "gpu:NoSchedule"},
+			{Name: health.Setup, Subject: "version kubelet", Value: "<" + name + ">"},
 		}
 		in.Cluster.Nodes = append(in.Cluster.Nodes, clusterview.Node{Name: name, Up: true, OK: 1, Snapshot: &health.Snapshot{Facts: facts}})
 	}

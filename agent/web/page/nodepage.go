@@ -180,7 +180,7 @@ func factsOf(snapshot *health.Snapshot) (facts nodeFacts) {
 		facts.Arch = health.LabelValue(labels, "arch")
 		facts.OS = health.LabelValue(labels, "os")
 	}
-	for _, f := range snapshot.FactsOf(change.Setup) {
+	for _, f := range snapshot.FactsOf(health.Setup) {
 		switch key := change.ParseKey(f.Subject); key.Kind {
 		case change.Version:
 			facts.Versions = append(facts.Versions, key.Name+" "+f.Value)

@@ -15,9 +15,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
-// CanAsk is the fact by which an agent is a candidate. Its subject is the job.
-const CanAsk health.FactName = "can-ask"
-
 const (
 	maxFailures = 3               // runs in a row, after which another agent takes over
 	errorPause  = 8 * time.Second // between reviews of the rights while the API server does not answer
@@ -28,7 +25,7 @@ const (
 
 // Mesh is what the choice needs of a check.Mesh.
 type Mesh interface {
-	// Candidates returns the other nodes that are up and have the fact CanAsk for a job.
+	// Candidates returns the other nodes that are up and have the fact health.CanAsk for a job.
 	Candidates(job string) []string
 }
 
@@ -68,7 +65,7 @@ func (a *Asker) Turn(ctx context.Context, r *check.Report) (*kube.Client, error)
 		}
 		return nil, nil
 	}
-	r.Fact(CanAsk, a.job, "true")
+	r.Fact(health.CanAsk, a.job, "true")
 	isNew := a.env.Mesh != nil && r.Now().Sub(a.since) < settleTime
 	if isNew || !isFirst(a.env.Node, others) {
 		return nil, nil

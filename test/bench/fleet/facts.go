@@ -13,7 +13,7 @@ func commonFacts() (facts health.Facts) {
 	const settings = 60
 	for i := range settings {
 		facts = append(facts, health.Fact{
-			Name: change.Setup, Subject: change.Subject(change.Setting, fmt.Sprintf("kubelet setting-%08x", uint32(i)*2654435761)), Value: fmt.Sprint(i * i),
+			Name: health.Setup, Subject: change.Subject(change.Setting, fmt.Sprintf("kubelet setting-%08x", uint32(i)*2654435761)), Value: fmt.Sprint(i * i),
 		})
 	}
 	return facts

@@ -1,0 +1,52 @@
+package health
+
+// FactName says what a fact is about. Frames have these names, and agents pass on those that they do not know.
+// The comments give the subject, after "by", and the value.
+type FactName string
+
+// The facts about the agent.
+const (
+	Checks     FactName = "checks"      // the checks that have results, separated by spaces
+	Untested   FactName = "untested"    // by what this node cannot test, such as "pod network": why
+	CanAsk     FactName = "can-ask"     // by job for which one agent is elected: true if this one is a candidate
+	SmokeRun   FactName = "smoke-run"   // the time at which the last smoke test of this node began
+	SmokeSteps FactName = "smoke-steps" // the number of its steps; absent unless all of them have succeeded
+)
+
+// The facts about the node.
+const (
+	Installation      FactName = "installation"       // by property, such as "installer": its value
+	CertificateExpiry FactName = "certificate-expiry" // by path: a time
+	Serves            FactName = "serves"             // by component that the whole cluster needs: whether its instance on this node is ready
+	TopUsers          FactName = "top-users"          // by resource that is short: its largest users, for people
+)
+
+// The facts about the Nodes of Kubernetes. Only the agent that compares them with the mesh has the last two.
+const (
+	KubernetesNode    FactName = "kubernetes-node"     // the name of this host's Node, once the API server has returned it
+	NodesWithoutAgent FactName = "nodes-without-agent" // their number
+	NodeWithoutAgent  FactName = "node-without-agent"  // by name, for some of them: what Kubernetes says of it
+)
+
+// The facts that package change writes and reads.
+const (
+	Setup     FactName = "setup"      // by change.Key: a value, or the checksum of a file
+	Change    FactName = "change"     // by its time in milliseconds and a checksum: a change.Change as JSON
+	ChangeGap FactName = "change-gap" // by path that is not scanned: since when, a space, and why
+	// ClockReference is the time at which a problem got its status, by the clock of its node. Frames have the age of
+	// the same moment, so receivers can correct the times of changes. Its subject is the check and subject of the problem.
+	ClockReference FactName = "clock-reference"
+)
+
+// The facts about etcd.
+const (
+	EtcdStateFact FactName = "etcd-state"   // by endpoint: an EtcdState
+	EtcdServers   FactName = "etcd-servers" // by endpoint that the API server of the node uses, unless on loopback: an EtcdPurpose
+)
+
+// What the metrics of version 0.2.0 say about etcd. Later versions send EtcdStateFact.
+const (
+	EtcdVoters    FactName = "etcd-voters"     // by endpoint: the number of voting members that it has last listed
+	EtcdMember    FactName = "etcd-member"     // by endpoint that responds: the name of its member
+	EtcdHasLeader FactName = "etcd-has-leader" // by endpoint that responds: true or false
+)
