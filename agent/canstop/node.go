@@ -44,14 +44,9 @@ func stateOf(snapshot *health.Snapshot) (s State) {
 	for _, state := range health.EtcdStates(snapshot.FactsOf(health.EtcdStateFact)) {
 		s.Etcd = append(s.Etcd, Member{EtcdState: state, Address: state.Endpoint})
 	}
-	for i := range snapshot.Results {
-		switch r := &snapshot.Results[i]; {
-		case r.Check == "kubelet" && r.Subject == "node":
-			s.NotReady = r.Status == health.Critical || r.Status == health.Unknown
-		case r.Check == "pods" && r.Subject == "system pods":
-			s.PodsUnknown = r.Status == health.Unknown
-		}
-	}
+	nodeStatus := snapshot.StatusOf(health.NodeResult)
+	s.NotReady = nodeStatus == health.Critical || nodeStatus == health.Unknown
+	s.PodsUnknown = snapshot.StatusOf(health.PodsResult) == health.Unknown
 	return s
 }
 

@@ -108,6 +108,9 @@ func TestMissingObjects(t *testing.T) {
 	got.Expect("lease", health.Unknown, "lease of node pi-master does not exist")
 	got.Expect("healthz", health.Critical, "kubelet returned an error: /healthz, 404")
 	got.Has(0, "kubelet_up")
+	if want := (health.Facts{{Name: health.NodeResult, Subject: "kubelet", Value: "node"}}); !slices.Equal(got.Facts, want) {
+		t.Errorf("the facts are %v, want %v", got.Facts, want)
+	}
 	if requests := server.takeRequests(); !slices.Equal(requests, []string{nodePath, leasePath, healthPath}) {
 		t.Errorf("requests for %v", requests)
 	}

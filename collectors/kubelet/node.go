@@ -37,7 +37,9 @@ func (c *checker) judgeLease(subject *check.Subject, lease kube.LeaseState) {
 }
 
 func (c *checker) checkNode(ctx context.Context, r *check.Report) {
-	subject := r.About("node", "node "+c.nodeName).Of(fault.LeaseKind)
+	const name = "node"
+	r.Fact(health.NodeResult, Check.Name, name)
+	subject := r.About(name, "node "+c.nodeName).Of(fault.LeaseKind)
 	err := c.readNode(ctx, r.Now())
 	if !c.readAt.IsZero() { // also while the API server does not respond: a cordoned node stays cordoned
 		c.exportNode(r)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -34,7 +35,9 @@ const (
 // judgePods reports the problems of the system pods on this node. answered is when the API server
 // last answered (zero: never), and err is why it does not answer now.
 func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.Time, err error) {
-	all := r.About("system pods", "system pods of node "+c.nodeName).Breaks()
+	const subject = "system pods"
+	r.Fact(health.PodsResult, Check.Name, subject)
+	all := r.About(subject, "system pods of node "+c.nodeName).Breaks()
 	restarts := c.restartRule(r.Now(), err)
 	err = cmp.Or(err, errors.New("the watch is silent"))
 	if answered.IsZero() {

@@ -227,6 +227,9 @@ func TestSilentAPIServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			got := judge(t, pods, c.answered, c.err, nil)
 			got.Expect("system pods", c.status, c.text)
+			if want := (health.Fact{Name: health.PodsResult, Subject: "pods", Value: "system pods"}); !slices.Contains(got.Facts, want) {
+				t.Errorf("%v is not in %v", want, got.Facts)
+			}
 			if judged := got.Verdict("kube-system/coredns-1").Subject != ""; judged != (c.status == health.OK) {
 				t.Errorf("the pod is judged: %v", judged)
 			}

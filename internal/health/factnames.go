@@ -28,6 +28,13 @@ const (
 	NodeWithoutAgent  FactName = "node-without-agent"  // by name, for some of them: what Kubernetes says of it
 )
 
+// The facts that say which result answers a question, by check: its subject. StatusOf reads them. They do not have
+// the answer itself, because that is confirmed and may be ignored like any result, and changes on all nodes at once.
+const (
+	NodeResult FactName = "node-result" // whether the Node of this host is ready
+	PodsResult FactName = "pods-result" // whether the pods of this host are known
+)
+
 // The facts that package change writes and reads.
 const (
 	Setup     FactName = "setup"      // by change.Key: a value, or the checksum of a file

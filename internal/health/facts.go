@@ -74,3 +74,18 @@ func (s *Snapshot) FactsOf(name FactName) Facts {
 	}
 	return s.Facts[start:end:end]
 }
+
+// StatusOf returns the status of the result that NodeResult or PodsResult names. It is OK if there is no such
+// result, because nodes do not send those that are OK.
+func (s *Snapshot) StatusOf(name FactName) Status {
+	named := legacyResultFacts[name]
+	if facts := s.FactsOf(name); len(facts) > 0 {
+		named = facts[0]
+	}
+	for i := range s.Results {
+		if r := &s.Results[i]; r.Check == named.Subject && r.Subject == named.Value {
+			return r.Status
+		}
+	}
+	return OK
+}

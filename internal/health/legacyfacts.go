@@ -11,6 +11,12 @@ import (
 // leave it out, because each series costs storage.
 const InstallationGauge = "grapevine_node_installation_info"
 
+// legacyResultFacts are the facts that versions 0.1.0 to 0.3.0 would send.
+var legacyResultFacts = map[FactName]Fact{
+	NodeResult: {Subject: "kubelet", Value: "node"},
+	PodsResult: {Subject: "pods", Value: "system pods"},
+}
+
 var gaugeOfFact = map[FactName]string{
 	Installation:      InstallationGauge,
 	Checks:            "grapevine_check_status",
