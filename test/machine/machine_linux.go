@@ -53,6 +53,9 @@ type System struct {
 // Root is the root directory of the machine, as the test sees it.
 func (m *Machine) Root() string { return filepath.Join(m.Host.Dir, "root") }
 
+// ChangesOfUsr is the directory with what the machine has written to /usr, as the test sees it.
+func (m *Machine) ChangesOfUsr() string { return filepath.Join(m.Host.Dir, "usr-upper") }
+
 // install prepares the machine for its first boot. programs is a directory that the machine sees in /usr.
 func (m *Machine) install(ctx context.Context, programs string, s System) error {
 	if err := m.writeFiles(s); err != nil {

@@ -1,8 +1,9 @@
-// Package packages installs Grapevine as docs/install.md says, on a host with its own systemd.
+// Package packages installs Grapevine as docs/install.md says, on a machine with its own systemd.
 package packages
 
 import (
-	_ "embed"
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,70 +14,45 @@ import (
 	"testing"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/need"
-	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/released"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
-//go:embed boot.sh
-var bootScript string
-
-// machine is a host that has booted systemd.
-type machine struct {
+// node is a machine on which a test installs Grapevine.
+type node struct {
 	*testing.T
-	host       *real.Host
-	sharedDir  string // the machine sees it as /shared
-	systemdPID string // on the host
+	machine *machine.Machine
 }
 
-func bootMachine(t *testing.T) *machine {
+// bootNode starts a machine that sees a directory as /shared, and its own new files in /usr as /upper.
+func bootNode(t *testing.T, shared string) *node {
 	t.Helper()
-	m := &machine{T: t, host: real.NeedHost(t), sharedDir: t.TempDir()}
-	root := filepath.Join(m.host.Dir, "root")
-	try.Must(t, os.Mkdir(root, 0o755))
-	systemd := real.NewProcess(real.Command{
-		Name: "systemd",
-		Path: "/bin/sh",
-		Args: []string{"-c", bootScript, "boot", root, m.sharedDir},
-		In:   m.host,
-	})
-	try.Must(t, systemd.Start())
-	for !m.hasBooted() {
-		if !systemd.Running() {
-			t.Fatal("systemd has ended: " + systemd.Log())
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	return m
+	site, err := machine.StartSite(t.Context(), "node-1")
+	try.Must(t, err)
+	t.Cleanup(func() { try.Must(t, site.Stop()) })
+	m := site.Machines[0]
+	m.Disks = map[string]string{"/shared": shared, "/upper": m.ChangesOfUsr()}
+	// It is degraded if some units do not work in a container.
+	try.Must(t, site.Boot(t.Context(), machine.System{Ready: "systemctl is-system-running | grep -xE 'running|degraded'"}))
+	n := &node{T: t, machine: m}
+	n.mustRun("mkdir -p /var/lib/dpkg/info /var/lib/dpkg/updates /var/lib/rpm; touch /var/lib/dpkg/status")
+	return n
 }
 
-func (m *machine) hasBooted() bool {
-	pid, err := m.host.Run(m.Context(), "pgrep", "-x", "systemd")
-	if err != nil {
-		return false
-	}
-	m.systemdPID = strings.TrimSpace(pid)
-	state, _ := m.run("systemctl is-system-running") // fails if the state is not "running"
-	switch strings.TrimSpace(state) {
-	case "running", "degraded": // degraded: some units do not work in a container
-		return true
-	}
-	return false
-}
-
-// run runs a shell script on the machine, and returns its output.
-func (m *machine) run(script string) (string, error) {
-	return m.host.Run(m.Context(), "nsenter", "--target="+m.systemdPID, "--mount", "--pid", "--cgroup", "--", "/bin/sh", "-ec", script)
+// run runs a shell script on the machine until a command fails, and returns its output.
+func (n *node) run(script string) (string, error) {
+	return n.machine.Type(n.Context(), "set -e\n"+script)
 }
 
 // mustRun fails the test if the script fails.
-func (m *machine) mustRun(script string) string {
-	m.Helper()
-	output, err := m.run(script)
+func (n *node) mustRun(script string) string {
+	n.Helper()
+	output, err := n.run(script)
 	if err != nil {
-		log, _ := m.run("journalctl --no-pager --unit=grapevine")
-		m.Fatal(err, log)
+		log, _ := n.run("journalctl --no-pager --unit=grapevine")
+		n.Fatal(err, log)
 	}
 	return strings.TrimSpace(output)
 }
@@ -127,12 +103,13 @@ cp $BINARY $DIR/grapevine-$VERSION-linux-amd64`
 
 // TestInstall installs, upgrades and removes the packages, and then installs the binary.
 func TestInstall(t *testing.T) {
-	need.Cluster(t, "systemctl", "dpkg", "rpm")
-	m := bootMachine(t)
-	writeRelease(t, filepath.Join(m.sharedDir, "old"), released.Latest)
-	writeRelease(t, filepath.Join(m.sharedDir, "new"), released.Next)
+	need.Cluster(t, "systemctl", "dpkg", "rpm", "dnsmasq")
+	shared := t.TempDir()
+	n := bootNode(t, shared)
+	writeRelease(t, filepath.Join(shared, "old"), released.Latest)
+	writeRelease(t, filepath.Join(shared, "new"), released.Next)
 	// The agent tests the disk of etcd, whose directory belongs to another user.
-	m.mustRun("mkdir -p /var/lib/etcd/member/wal; chown -R 100 /var/lib/etcd; chmod -R 700 /var/lib/etcd")
+	n.mustRun("mkdir -p /var/lib/etcd/member/wal; chown -R 100 /var/lib/etcd; chmod -R 700 /var/lib/etcd")
 
 	for _, manager := range []struct {
 		name    string
@@ -160,71 +137,77 @@ func TestInstall(t *testing.T) {
 			left:      "/etc/default/grapevine.rpmsave\n/etc/grapevine\n/var/lib/grapevine",
 		},
 	} {
-		m.mustRun("cd /shared/old\n" + documentedCommands(t, "Packages", manager.other))
-		m.expectSandbox()
-		m.mustRun("bash -c '. /usr/share/bash-completion/completions/grapevine; complete -p grapevine'")
-		m.mustRun("(dpkg -L grapevine || rpm -ql grapevine) | grep man1/grapevine.1.gz") // small images do not unpack it
-		m.expectMemoryLimit()
-		m.expectReloadFails()
-		m.expectUpgrade("cd /shared/new; " + manager.upgrade)
-		m.mustRun("echo GRAPEVINE_ARGS=--invalid > /etc/default/grapevine; cd /shared/old; " + manager.downgrade)
-		m.mustRun(manager.remove)
-		// New files in /usr are in /upper, see boot.sh.
-		left := m.mustRun("pgrep grapevine || find /etc /upper /var -name 'grapevine*' | sort")
+		n.mustRun("cd /shared/old\n" + documentedCommands(t, "Packages", manager.other))
+		n.expectSandbox()
+		n.mustRun("bash -c '. /usr/share/bash-completion/completions/grapevine; complete -p grapevine'")
+		n.mustRun("(dpkg -L grapevine || rpm -ql grapevine) | grep man1/grapevine.1.gz") // small images do not unpack it
+		n.expectMemoryLimit()
+		n.expectReloadFails()
+		n.expectUpgrade("cd /shared/new; " + manager.upgrade)
+		n.mustRun("echo GRAPEVINE_ARGS=--invalid > /etc/default/grapevine; cd /shared/old; " + manager.downgrade)
+		n.mustRun(manager.remove)
+		left := n.mustRun("pgrep grapevine || find /etc /upper /var -name 'grapevine*' | sort")
 		if left != manager.left {
 			t.Errorf("%s leaves %s", manager.name, left)
 		}
 	}
-	m.mustRun("cd /shared/new\n" + documentedCommands(t, "Binary") + documentedCommands(t, "Packages", "dpkg", "rpm"))
-	m.expectSandbox()
+	n.mustRun("cd /shared/new\n" + documentedCommands(t, "Binary") + documentedCommands(t, "Packages", "dpkg", "rpm"))
+	n.expectSandbox()
 }
 
 // expectUpgrade fails the test if an upgrade does not restart the service, or changes its configuration.
-func (m *machine) expectUpgrade(upgrade string) {
-	m.Helper()
+func (n *node) expectUpgrade(upgrade string) {
+	n.Helper()
 	const readState = "systemctl is-active grapevine; cat /etc/default/grapevine"
 	const readPID = "systemctl show --property=MainPID grapevine"
-	stateBefore := m.mustRun(readState)
-	pidBefore := m.mustRun(readPID)
-	m.mustRun(upgrade)
-	if state := m.mustRun(readState); state != stateBefore {
-		m.Errorf("before the upgrade: %s\nafter: %s", stateBefore, state)
+	stateBefore := n.mustRun(readState)
+	pidBefore := n.mustRun(readPID)
+	n.mustRun(upgrade)
+	if state := n.mustRun(readState); state != stateBefore {
+		n.Errorf("before the upgrade: %s\nafter: %s", stateBefore, state)
 	}
-	if m.mustRun(readPID) == pidBefore {
-		m.Error("the upgrade has not restarted the service")
+	if n.mustRun(readPID) == pidBefore {
+		n.Error("the upgrade has not restarted the service")
 	}
 }
 
 // expectReloadFails fails the test if a reload succeeds although a file is invalid, or if that ends the agent.
-func (m *machine) expectReloadFails() {
-	m.Helper()
+func (n *node) expectReloadFails() {
+	n.Helper()
 	const addFile = `sed -i 's|=--|=--config.file=/etc/grapevine/grapevine.yml --|' /etc/default/grapevine
 		echo 'checks: {}' > /etc/grapevine/grapevine.yml
 		systemctl restart grapevine`
-	m.mustRun(addFile + "; systemctl reload grapevine")
-	if _, err := m.run("echo 'cheks: {}' > /etc/grapevine/grapevine.yml; systemctl reload grapevine"); err == nil {
-		m.Error("a reload succeeds with an invalid file")
+	n.mustRun(addFile + "; systemctl reload grapevine")
+	if _, err := n.run("echo 'cheks: {}' > /etc/grapevine/grapevine.yml; systemctl reload grapevine"); err == nil {
+		n.Error("a reload succeeds with an invalid file")
 	}
-	m.mustRun("systemctl is-active grapevine; echo 'checks: {}' > /etc/grapevine/grapevine.yml; systemctl reload grapevine")
-	m.mustRun("rm /etc/grapevine/grapevine.yml; sed -i 's|--config.file=[^ ]* ||' /etc/default/grapevine; systemctl restart grapevine")
+	n.mustRun("systemctl is-active grapevine; echo 'checks: {}' > /etc/grapevine/grapevine.yml; systemctl reload grapevine")
+	n.mustRun("rm /etc/grapevine/grapevine.yml; sed -i 's|--config.file=[^ ]* ||' /etc/default/grapevine; systemctl restart grapevine")
 }
 
 // expectMemoryLimit fails the test if the agent does not know the limit of its unit.
-func (m *machine) expectMemoryLimit() {
-	m.Helper()
-	limit := m.mustRun("curl -s localhost:9797/metrics/local | grep ^go_gc_gomemlimit_bytes")
+func (n *node) expectMemoryLimit() {
+	n.Helper()
+	limit := n.mustRun("curl -s localhost:9797/metrics/local | grep ^go_gc_gomemlimit_bytes")
 	if !strings.Contains(limit, "e+08") { // without a limit it is 9.2e+18
-		m.Errorf("the agent uses more memory than its unit allows: %s", limit)
+		n.Errorf("the agent uses more memory than its unit allows: %s", limit)
 	}
 }
 
 // expectSandbox fails the test if the sandbox of the service keeps a check from its work, or is weaker than
 // it has been.
-func (m *machine) expectSandbox() {
-	m.Helper()
-	status := m.mustRun(`until grapevine status -o json | grep '"disk": '; do sleep 0.2; done; grapevine status -o json || true`)
+func (n *node) expectSandbox() {
+	n.Helper()
+	var status string
+	try.Every(200*time.Millisecond).Until(n.T, "the status has the disk check", func(context.Context) error {
+		status = n.mustRun("grapevine status -o json || true") // the exit code is the status
+		if !strings.Contains(status, `"disk": `) {
+			return errors.New(status)
+		}
+		return nil
+	})
 	if regexp.MustCompile("denied|not permitted|allow the agent").MatchString(status) {
-		m.Error(status)
+		n.Error(status)
 	}
-	m.mustRun("systemd-analyze security --threshold=39 --no-pager grapevine")
+	n.mustRun("systemd-analyze security --threshold=39 --no-pager grapevine")
 }
