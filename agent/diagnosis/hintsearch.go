@@ -80,7 +80,7 @@ func (e *Engine) changedBy(names []fault.Name) (things []fault.Thing) {
 }
 
 func (h *hintSearch) concerns(key change.Key) bool {
-	return key.Concerns(h.own) || key.IsOfPod(h.group.problems[0].Subject)
+	return key.Concerns(h.own) || key.IsOfPod(h.group.problems[0].Subject, h.group.problems[0].Node)
 }
 
 // changes returns the nearest changes. The same one on several nodes is one hint.

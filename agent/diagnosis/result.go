@@ -11,7 +11,7 @@ func (s *Status) CompleteLegacy() {
 	for i := range s.Problems {
 		if p := &s.Problems[i]; p.Summary == "" {
 			r := p.toResult()
-			r.CompleteLegacy(s.Time)
+			r.CompleteLegacy(p.Node, s.Time)
 			p.setResult(&r)
 		}
 	}

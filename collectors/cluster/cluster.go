@@ -10,6 +10,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -36,7 +37,7 @@ var Check = check.Check{
 	Settings: func() check.Settings {
 		return &settings{
 			Timing:     check.Every(10*time.Second, 8*time.Second),
-			Namespaces: []string{"kube-system", "kube-flannel", "calico-system", "openshift-dns", "openshift-ovn-kubernetes"},
+			Namespaces: addon.Namespaces(),
 		}
 	},
 }

@@ -257,3 +257,25 @@ func TestRealDisk(t *testing.T) {
 	name := filepath.Base(disk.Device)
 	c.Await(t, name, health.Critical)
 }
+
+func TestKillBreaksOnlyWhatItsVictimProvides(t *testing.T) {
+	env, write := newNode(t)
+	write(6, "booted")
+	c := checktest.Start(t, Check.Settings(), env)
+	c.Run(t)
+	for process, want := range map[string]fault.Name{
+		"netdata":         fault.Nothing,
+		"nginx":           fault.Nothing,
+		"etcd-backup":     fault.Nothing,
+		"kubelet-csr-app": fault.Nothing,
+		"netd":            fault.Overlay,
+		"kube-controller": fault.ControllerManager,
+	} {
+		kill := "oom-kill:constraint=CONSTRAINT_MEMCG,oom_memcg=/kubepods/p,task_memcg=/kubepods/p,task=" + process + ",pid=1,uid=0"
+		write(3, kill, kill, kill)
+		v := c.Run(t).Expect(process, health.Warning, "keeps being killed at its memory limit")
+		if !slices.Equal(v.Breaks, []fault.Name{want}) {
+			t.Errorf("%s breaks %q, want %s", process, v.Breaks, want)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
@@ -167,7 +168,7 @@ func (e *event) status() health.Status {
 // classifyFinding tells the diagnosis what kind of problem it is, and what it breaks.
 func (t *tracker) classifyFinding(finding *check.Finding, p *problem) {
 	finding.Of(p.fault)
-	broken := fault.BrokenBy(p.subject)
+	broken := fault.BrokenBy(addon.OfProcess(p.subject))
 	switch {
 	case p.volume != nil:
 		finding.Of(fault.VolumeKind).Breaks(fault.Kernel).Fills(fault.VolumeBlank, p.volume.Name)
@@ -182,9 +183,9 @@ func (t *tracker) classifyFinding(finding *check.Finding, p *problem) {
 		finding.Is(fault.Contained).Breaks(fault.Pods)
 	case p.isOver:
 		finding.Breaks()
-	case p.event == nodeOutOfMemory && slices.Contains(broken, fault.Nothing): // others may be next
+	case p.event == nodeOutOfMemory && broken == fault.Nothing: // others may be next
 	case p.fault == fault.OutOfMemoryKind:
-		finding.Breaks(broken...)
+		finding.Breaks(broken)
 	case p.fault == fault.KernelKind:
 		finding.Breaks(fault.StoppedBy(p.subject)...)
 	}

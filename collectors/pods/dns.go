@@ -6,18 +6,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
-// appLabel is the label by which the Service of cluster DNS selects its pods.
-const appLabel = "k8s-app"
-
 // isDNSServer is false for DNS caches, which only serve their own node.
 func (c *checker) isDNSServer(pod *corev1.Pod) bool {
-	hasLabel := slices.Contains([]string{"kube-dns", "coredns"}, pod.Labels[appLabel])
-	isOfOpenShift := pod.Namespace == "openshift-dns" && workloadOf(pod) == "daemonset/dns-default"
-	isServer := hasLabel || isOfOpenShift
-	return isServer && c.isSystemPod(pod)
+	return c.isSystemPod(pod) && c.programOf(pod).Provides == addon.DNS
 }
 
 // reportDNS reports whether a pod of cluster DNS is ready, if this node has any.

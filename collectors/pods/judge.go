@@ -62,7 +62,7 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 		if problem != nil && count[bad] <= maxListed {
 			badPod.Set(r, 1, pod.Namespace, pod.Name, problem.reason)
 			name := pod.Namespace + "/" + pod.Name
-			finding := problem.addTo(r.About(name, "pod "+name).Breaks(fault.BrokenBy(pod.Name)...))
+			finding := problem.addTo(r.About(name, "pod "+name).Breaks(fault.BrokenBy(c.programOf(pod))))
 			if cause != "" {
 				finding.Blames(cause, c.nodeName)
 			}

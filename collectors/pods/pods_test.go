@@ -319,3 +319,27 @@ func TestIndex(t *testing.T) {
 		t.Errorf("%#v", got)
 	}
 }
+
+func TestPodBreaksWhatItProvides(t *testing.T) {
+	for _, test := range []struct {
+		namespace, name, daemonSet string
+		want                       fault.Name
+	}{
+		{"kube-system", "netdata-x7k2p", "netdata", fault.Nothing},
+		{"kube-system", "etcd-n1", "", fault.Etcd},
+		{"kube-system", "etcd-backup-n1", "", fault.Nothing},
+		{"kube-system", "kube-proxy-mtrcs1-x7k2p", "kube-proxy-mtrcs1", fault.Nothing},
+		{"cilium", "cilium-x7k2p", "cilium", fault.Overlay},
+		{"openshift-dns", "dns-default-x7k2p", "dns-default", fault.DNS},
+	} {
+		pod := newPod(ago(time.Hour), corev1.ConditionFalse, waitingContainer("CrashLoopBackOff", ""))
+		pod.Namespace, pod.Name = test.namespace, test.name
+		if test.daemonSet != "" {
+			pod.OwnerReferences = []metav1.OwnerReference{{Kind: "DaemonSet", Name: test.daemonSet, Controller: new(true)}}
+		}
+		got := judge(t, []*corev1.Pod{pod}, now, nil, nil).Verdict(test.namespace + "/" + test.name)
+		if !slices.Equal(got.Breaks, []fault.Name{test.want}) {
+			t.Errorf("%s breaks %q, want %s", test.name, got.Breaks, test.want)
+		}
+	}
+}

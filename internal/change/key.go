@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
@@ -68,9 +69,9 @@ func (k Key) Concerns(changedBy []fault.Thing) bool {
 }
 
 // IsOfPod reports whether the thing is the image or the manifest of a pod, which is given as NAMESPACE/NAME.
-func (k Key) IsOfPod(pod string) bool {
+func (k Key) IsOfPod(pod, node string) bool {
 	isPartOfPod := k.Kind == Image || k.Kind == Manifest
-	return isPartOfPod && strings.HasPrefix(path.Base(pod), k.program()+"-")
+	return isPartOfPod && addon.Pod{Name: path.Base(pod), Node: node}.BelongsTo(k.program())
 }
 
 // AffectsCluster reports whether the thing can cause faults on other nodes.
@@ -119,7 +120,7 @@ func (k Key) things() []fault.Thing {
 	if k.program() == "runtime" {
 		return []fault.Thing{fault.RuntimeSetup}
 	}
-	broken := fault.BrokenBy(k.program())[0]
+	broken := fault.BrokenBy(addon.Named(k.program()))
 	if k.Kind == Manifest && broken == fault.Nothing {
 		return []fault.Thing{fault.OtherManifests}
 	}

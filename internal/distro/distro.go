@@ -20,7 +20,8 @@ type Distro struct {
 	Server, Worker Role
 	Units          []string           // patterns of the units that replace kubelet.service
 	Processes      map[string]Program // the main program in each of its processes and units
-	PodPrefix      string             // stands before the usual names of system pods
+	Namespaces     []string           // of the add-ons that it installs, if they are not the usual ones
+	Aliases        map[string]string  // its own names of workloads and of the files of programs, with the usual ones
 
 	Components  map[Program]Component
 	Commands    map[Action]Command // besides the usual ones
@@ -98,6 +99,9 @@ func (d *Distro) UsualDataDir() string {
 
 // Units returns the Units of all installations.
 func Units() []string { return collect(func(d *Distro) []string { return d.Units }) }
+
+// Namespaces returns the Namespaces of all installations.
+func Namespaces() []string { return collect(func(d *Distro) []string { return d.Namespaces }) }
 
 func collect[T any](of func(*Distro) []T) []T {
 	var all []T

@@ -15,6 +15,7 @@ var kops = &Distro{
 			Controller:    "/var/lib/kube-controller-manager/kubeconfig",
 		},
 	},
+	Aliases:    map[string]string{"etcd-main": "etcd", "etcd-manager-main": "etcd", "etcd-manager-events": "etcd-events"},
 	Components: componentsWithoutCrictl(kopsMainEtcd.Component),
 	Commands: map[Action]Command{
 		ListManifests:     Kubeadm.Commands[ListManifests],

@@ -34,6 +34,7 @@ var microk8s = &Distro{
 		"snap.microk8s.daemon-containerd": Runtime,
 		"snap.microk8s.daemon-k8s-dqlite": APIServer,
 	},
+	Aliases: map[string]string{"containerd-env": "containerd", "containerd-template": "containerd", "flannel-network-mgr-config": "flannel"},
 
 	Components: map[Program]Component{
 		Runtime:           snapDaemon("containerd"),

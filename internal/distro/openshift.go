@@ -14,6 +14,8 @@ var openshift = &Distro{
 			Admin:         "/etc/kubernetes/static-pod-resources/kube-apiserver-certs/secrets/node-kubeconfigs/lb-int.kubeconfig",
 		},
 	},
+	Namespaces: []string{"openshift-dns", "openshift-ovn-kubernetes", "openshift-sdn", "openshift-multus", "openshift-kube-proxy"},
+	Aliases:    map[string]string{"dns-default": "coredns", "openshift-kube-proxy": "kube-proxy"},
 	Components: map[Program]Component{
 		Kubelet:           hostKubelet,
 		Runtime:           {Log: Journal{Unit: "crio"}, Restart: Command{Line: "systemctl restart crio", Pods: KeepRunning}},

@@ -29,7 +29,14 @@ var rke2 = &Distro{
 	Worker:    Role{Service: "rke2-agent", OneProgram: []Program{Kubelet, Runtime, APIProxy}},
 	Units:     []string{"rke2-server.service", "rke2-agent.service"},
 	Processes: map[string]Program{"rke2": APIServer, "rke2-server": APIServer, "rke2-agent": Kubelet},
-	PodPrefix: "rke2-",
+	Aliases: map[string]string{
+		"rke2-canal":                "canal",
+		"rke2-coredns":              "coredns",
+		"rke2-coredns-rke2-coredns": "coredns",
+		"rke2-metrics-server":       "metrics-server",
+		"rke2-multus":               "multus",
+		"rke2-multus-ds":            "multus",
+	},
 
 	Components: map[Program]Component{
 		Kubelet:           {Log: File{"{data}/agent/logs/kubelet.log"}, Restart: restartService},

@@ -1,57 +1,28 @@
 package fault
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
-// programs are those without which a function of the cluster fails. The names of processes,
-// pods and units begin with prefix. The kernel cuts the names of processes to 15 bytes.
-var programs = []struct {
-	prefix string
-	breaks Name
-}{
-	{"etcd", Etcd},
-	{"kube-apiserver", APIServer},
-	{"kube-controller", ControllerManager},
-	{"kube-scheduler", Scheduler},
-	{"kubelet", Kubelet},
-	{"containerd", CRI},
-	{"crio", CRI},
-	{"runc", CRI},
-	{"docker", Docker},
-
-	{"kube-proxy", Service},
-	{"coredns-autoscaler", Nothing},
-	{"coredns", DNS},
-	{"kube-dns", DNS},
-	{"node-local-dns", DNS},
-	{"nodelocaldns", DNS},
-	{"dns-default", DNS},
-
-	{"flannel", Overlay},
-	{"kube-flannel", Overlay},
-	{"calico", Overlay},
-	{"canal", Overlay},
-	{"cilium", Overlay},
-	{"ovn", Overlay},
-	{"ovs", Overlay},
-	{"antrea", Overlay},
-	{"weave", Overlay},
-	{"kube-router", Overlay},
-	{"kindnet", Overlay},
-	{"aws-node", Overlay},
-	{"azure-cni", Overlay},
-	{"netd", Overlay}, // of GKE
-}
-
-// apiProxies are the programs that lead to the API servers. Kubespray runs nginx-proxy on workers.
-var apiProxies = []string{"haproxy", "nginx-proxy", "keepalived", "kube-vip"}
-
-func isAPIProxy(name string) bool {
-	return slices.ContainsFunc(apiProxies, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+// ofFunction has the fault that follows when a program that provides a function does not run.
+var ofFunction = map[addon.Function]Name{
+	addon.PodNetwork:        Overlay,
+	addon.Services:          Service,
+	addon.DNS:               DNS,
+	addon.DNSCache:          DNS,
+	addon.APIAccess:         APIServer,
+	addon.Etcd:              Etcd,
+	addon.APIServer:         APIServer,
+	addon.ControllerManager: ControllerManager,
+	addon.Scheduler:         Scheduler,
+	addon.Kubelet:           Kubelet,
+	addon.Runtime:           CRI,
+	addon.Docker:            Docker,
 }
 
 // components has the fault of each program that an installation may combine with others.
@@ -79,12 +50,13 @@ func MainPart(node distro.Node, name Name, form Form) Name {
 	return ""
 }
 
-// BrokenBy returns the faults that follow when these processes, pods or units do not run:
-// Nothing if the cluster does not need them.
-func BrokenBy(names ...string) []Name {
-	var broken []Name
-	for _, name := range names {
-		if f := brokenBy(strings.TrimSuffix(name, ".service")); f != Nothing {
+// BrokenBy returns the fault that follows when a program does not run: Nothing if the cluster works without it.
+func BrokenBy(program *addon.Addon) Name { return cmp.Or(ofFunction[program.Provides], Nothing) }
+
+// BrokenByUnits returns the faults that follow when these units do not run: only Nothing if the cluster needs none.
+func BrokenByUnits(units []string) (broken []Name) {
+	for _, unit := range units {
+		if f := BrokenBy(addon.OfUnit(unit)); f != Nothing {
 			broken = append(broken, f)
 		}
 	}
@@ -96,28 +68,11 @@ func BrokenBy(names ...string) []Name {
 
 // OfUnit returns the fault of the program that a unit runs. A proxy in front of the API servers has none.
 func OfUnit(unit string) Name {
-	if isAPIProxy(unit) {
+	program := addon.OfUnit(unit)
+	if program.Provides == addon.APIAccess {
 		return Nothing
 	}
-	return BrokenBy(unit)[0]
-}
-
-func brokenBy(name string) Name {
-	for _, d := range distro.All {
-		if program, isKnown := d.Processes[name]; isKnown {
-			return components[program]
-		}
-		name = strings.TrimPrefix(name, d.PodPrefix)
-	}
-	if isAPIProxy(name) {
-		return APIServer
-	}
-	for _, p := range programs {
-		if strings.HasPrefix(name, p.prefix) {
-			return p.breaks
-		}
-	}
-	return Nothing
+	return BrokenBy(program)
 }
 
 // StoppedBy returns the faults that follow when a task or a CPU hangs in the kernel.
@@ -125,9 +80,9 @@ func StoppedBy(subject string) []Name {
 	if strings.HasPrefix(subject, "CPU ") {
 		return []Name{HostNetwork, CRI, Kubelet}
 	}
-	broken := BrokenBy(subject)
-	if slices.Contains(broken, Nothing) {
+	broken := BrokenBy(addon.OfProcess(subject))
+	if broken == Nothing {
 		return []Name{Kubelet} // which waits for the pod of the task
 	}
-	return broken
+	return []Name{broken}
 }

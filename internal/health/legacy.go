@@ -7,15 +7,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
 // This is the only file that reads the sentences of results. They are those of versions 0.1.0 and 0.2.0,
 // so nothing here changes when a check is reworded.
 
-// CompleteLegacy adds the fields that a problem from version 0.1.0 or 0.2.0 has only in its Reason.
+// CompleteLegacy adds the fields that a problem from version 0.1.0 or 0.2.0 has only in its Reason. node has reported it.
 // Problems from later versions have a Summary, and stay as they are.
-func (r *Result) CompleteLegacy(now time.Time) {
+func (r *Result) CompleteLegacy(node string, now time.Time) {
 	if r.Summary != "" || r.Status == OK {
 		return
 	}
@@ -25,7 +26,7 @@ func (r *Result) CompleteLegacy(now time.Time) {
 		r.Form = r.legacyForm()
 	}
 	if len(r.Breaks) == 0 {
-		r.Breaks = r.legacyBreaks()
+		r.Breaks = r.legacyBreaks(node)
 	}
 	if expired, ok := r.legacyExpiry(); ok && expired.Before(now) { // otherwise the clock of its node is wrong
 		r.Harm = expired
@@ -138,25 +139,25 @@ func (r *Result) legacyForm() fault.Form {
 
 var noHarmYet = regexp.MustCompile(`^\S+ expires in |has lost its carrier|lost redundancy|of its database quota: [^;]*$`)
 
-func (r *Result) legacyBreaks() []fault.Name {
+func (r *Result) legacyBreaks(node string) []fault.Name {
 	switch {
 	case slices.Contains([]string{"link", "certificates", "etcd"}, r.Check) && noHarmYet.MatchString(r.Reason):
 		return []fault.Name{fault.Nothing}
 	case r.Fault == fault.OutOfMemory:
-		broken := fault.BrokenBy(r.Subject)
-		if broken[0] == fault.Nothing && r.says("the node had no memory left") {
+		broken := fault.BrokenBy(addon.OfProcess(r.Subject))
+		if broken == fault.Nothing && r.says("the node had no memory left") {
 			return nil // any program may be next
 		}
-		return broken
+		return []fault.Name{broken}
 	case r.Fault == fault.Kernel:
 		return fault.StoppedBy(r.Subject)
 	case r.Form == fault.SameAddress:
 		return []fault.Name{fault.Silent, fault.HostNetwork, fault.Split}
 	case r.Check == "pods":
 		_, name, _ := strings.Cut(r.Subject, "/")
-		return fault.BrokenBy(name)
+		return []fault.Name{fault.BrokenBy(addon.OfPod(addon.Pod{Name: name, Node: node}))}
 	case r.Subject == "failed units":
-		return fault.BrokenBy(strings.Split(r.Details, ", ")...)
+		return fault.BrokenByUnits(strings.Split(r.Details, ", "))
 	case r.Subject == "forwarding":
 		return []fault.Name{fault.Overlay}
 	case r.Check == "disk":

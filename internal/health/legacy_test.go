@@ -34,7 +34,7 @@ func TestLegacyForms(t *testing.T) {
 		{"custom", "registry does not answer: connection refused", ""},
 	} {
 		r := Result{Check: test.check, Status: Critical, Reason: test.reason}
-		r.CompleteLegacy(time.Now())
+		r.CompleteLegacy("cp-1", time.Now())
 		if r.Form != test.want {
 			t.Errorf("%s: the form is %q, want %q", test.reason, r.Form, test.want)
 		}
@@ -45,7 +45,7 @@ func TestCurrentResultsAreNotRead(t *testing.T) {
 	want := Result{Check: "etcd", Status: Critical}
 	want.Describe("etcd member a has used 100 % of its database quota", "the file has 2 GiB")
 	got := want
-	got.CompleteLegacy(time.Now())
+	got.CompleteLegacy("cp-1", time.Now())
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
@@ -59,6 +59,39 @@ func TestDetailsAtAnyPosition(t *testing.T) {
 		r.SetReason(reason, at)
 		if !strings.HasPrefix(reason, r.Summary) || !utf8.ValidString(r.Details) {
 			t.Errorf("at %d: %q and %q", at, r.Summary, r.Details)
+		}
+	}
+}
+
+func TestLegacyProgramsMatchAsAWhole(t *testing.T) {
+	killed := func(process string) Result {
+		return Result{Check: "kernel", Fault: fault.OutOfMemory, Subject: process, Reason: process + " keeps being killed at its memory limit"}
+	}
+	crashing := func(pod string) Result {
+		return Result{Check: "pods", Subject: "kube-system/" + pod, Reason: "pod kube-system/" + pod + " crashes repeatedly"}
+	}
+	failed := func(units string) Result {
+		return Result{Check: "system", Subject: "failed units", Reason: "node cp-1 has failed services: " + units}
+	}
+	for _, test := range []struct {
+		result Result
+		want   fault.Name
+	}{
+		{killed("netdata"), fault.Nothing},
+		{killed("netd"), fault.Overlay},
+		{Result{Check: "kernel", Fault: fault.Kernel, Subject: "etcd-defrag"}, fault.Kubelet},
+		{Result{Check: "kernel", Fault: fault.Kernel, Subject: "etcd"}, fault.Etcd},
+		{crashing("etcd-cp-1"), fault.Etcd},
+		{crashing("etcd-backup-cp-1"), fault.Nothing},
+		{crashing("anetd-krj2z"), fault.Overlay},
+		{failed("etcd-backup.service"), fault.Nothing},
+		{failed("etcd-backup.service, kubelet.service"), fault.Kubelet},
+	} {
+		r := test.result
+		r.Status = Warning
+		r.CompleteLegacy("cp-1", time.Now())
+		if !cmp.Equal(r.Breaks, []fault.Name{test.want}) {
+			t.Errorf("%s (%s) breaks %q, want %s", r.Subject, r.Reason, r.Breaks, test.want)
 		}
 	}
 }

@@ -3,12 +3,16 @@
 package lasterror
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -113,18 +117,27 @@ func (n node) read(ctx context.Context, declared fault.Log, problem *health.Resu
 	return nil
 }
 
-// pluginNamespaces are those of network plugins and DNS. A pod elsewhere is an application, whatever its name is.
-var pluginNamespaces = []string{"kube-system", "kube-flannel", "calico-system", "cilium", "ovn-kubernetes", "openshift-dns", "openshift-ovn-kubernetes"}
-
-// readPodsOf reads the system pods without which a fault occurs.
+// readPodsOf reads the system pods without which a fault occurs. A pod in another namespace is an application, whatever
+// its name is.
 func (n node) readPodsOf(name fault.Name) (logs []excerpt) {
 	const maxPods = 3
-	pods := slices.DeleteFunc(n.Glob(podLogs+"/*"), func(directory string) bool {
-		namespace, pod, _ := strings.Cut(filepath.Base(directory), "_")
-		return !slices.Contains(pluginNamespaces, namespace) || !slices.Contains(fault.BrokenBy(pod), name)
-	})
-	for _, pod := range n.newest(pods, maxPods) {
+	host, _ := os.Hostname()
+	nodeName := cmp.Or(n.Kubelet().Node, host)
+	namespaces := addon.Namespaces()
+	programs := map[string]*addon.Addon{} // by the directory of the pod
+	for _, directory := range n.Glob(podLogs + "/*") {
+		namespace, nameAndUID, _ := strings.Cut(filepath.Base(directory), "_")
+		pod, _, _ := strings.Cut(nameAndUID, "_")
+		program := addon.OfPod(addon.Pod{Name: pod, Node: nodeName})
+		if slices.Contains(namespaces, namespace) && fault.BrokenBy(program) == name {
+			programs[directory] = program
+		}
+	}
+	for _, pod := range n.newest(slices.Collect(maps.Keys(programs)), maxPods) {
 		logs = append(logs, n.readPod([]string{pod}, "")...)
+		for _, file := range programs[pod].LogFiles {
+			logs = append(logs, n.readFile(file, ""))
+		}
 	}
 	return logs
 }

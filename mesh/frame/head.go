@@ -163,14 +163,14 @@ func (h *Head) decode(b []byte, made time.Time) error {
 				return invalid("more than %d problems of %s", MaxProblems, h.Node)
 			}
 			var problem health.Result
-			problem, err = decodeProblem(v.Bytes, made)
+			problem, err = decodeProblem(v.Bytes, h.Node, made)
 			h.Problems = append(h.Problems, problem)
 		case headIgnored:
 			if len(h.Ignored) == MaxProblems {
 				return invalid("more than %d ignored problems of %s", MaxProblems, h.Node)
 			}
 			var problem health.Result
-			problem, err = decodeProblem(v.Bytes, made)
+			problem, err = decodeProblem(v.Bytes, h.Node, made)
 			problem.Ignored = true
 			h.Ignored = append(h.Ignored, problem)
 		case headAddress:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
@@ -99,8 +100,12 @@ var sandboxSummaries = map[fault.Form]string{
 func reportSandbox(node *check.Subject, form fault.Form, reason string, pods group) *check.Finding {
 	pods.attribute(fault.PodStart)
 	finding := node.Critical("%s: %s (%v)", cmp.Or(sandboxSummaries[form], "get no sandbox"), Quote(reason), pods).Is(form)
-	if slices.ContainsFunc(pods, func(p *waitingPod) bool { return slices.Contains(fault.BrokenBy(p.Name), fault.DNS) }) {
+	if slices.ContainsFunc(pods, (*waitingPod).isOfDNS) {
 		finding.Breaks(fault.Smoke, fault.DNS)
 	}
 	return finding
+}
+
+func (p *waitingPod) isOfDNS() bool {
+	return fault.BrokenBy(addon.OfPod(addon.Pod{Name: p.Name, Node: p.Spec.NodeName})) == fault.DNS
 }

@@ -1,0 +1,17 @@
+package addon
+
+// cilium is Cilium. GKE runs it as anetd.
+var cilium = &Addon{
+	Name:           "cilium",
+	Provides:       PodNetwork,
+	MayProvide:     Services,
+	Namespaces:     []string{"cilium"},
+	Workloads:      []string{"cilium", "cilium-operator", "anetd", "anetd-l"},
+	Processes:      []string{"cilium-agent", "cilium-operator", "cilium-cni"},
+	Units:          []string{"cilium"},
+	MayRunEtcd:     true,
+	Interfaces:     []string{"cilium_host"},
+	BypassPrefixes: []string{"cilium", "lxc"},
+	PolicyPrefixes: []string{"CILIUM"},
+	Annotations:    []string{"ipam.cilium.io/"},
+}

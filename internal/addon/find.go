@@ -1,0 +1,81 @@
+package addon
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+)
+
+// maxProcessName is the length in bytes to which the kernel cuts the name of a process.
+const maxProcessName = 15
+
+var (
+	known = slices.Concat(core, All)
+	// unknown stands for all other programs, so that no result is nil. It provides Nothing.
+	unknown = &Addon{}
+)
+
+// OfProcess returns the program of a process, whose name the kernel may have cut.
+func OfProcess(name string) *Addon {
+	isIt := func(process string) bool {
+		return name == process || name == process[:min(len(process), maxProcessName)]
+	}
+	return find(name, func(a *Addon) bool { return slices.ContainsFunc(a.Processes, isIt) })
+}
+
+// OfUnit returns the program of a unit of systemd, such as etcd.service, etcd@1.service or docker.socket.
+func OfUnit(unit string) *Addon {
+	name := strings.TrimSuffix(strings.TrimSuffix(unit, ".service"), ".socket")
+	name, _, _ = strings.Cut(name, "@")
+	return find(name, func(a *Addon) bool { return a.hasUnit(name) })
+}
+
+// OfPod returns the program of a system pod.
+func OfPod(pod Pod) *Addon {
+	for _, workload := range pod.workloads() {
+		name := usualName(workload)
+		if a := first(func(a *Addon) bool { return slices.Contains(a.Workloads, name) }); a != unknown {
+			return a
+		}
+	}
+	return first(func(a *Addon) bool { return slices.Contains(a.Apps, pod.App) })
+}
+
+// Named returns the program that a workload, a unit or a file is named after. The name has no suffix.
+func Named(name string) *Addon {
+	usual := usualName(name)
+	return find(name, func(a *Addon) bool { return slices.Contains(a.Workloads, usual) || a.hasUnit(usual) })
+}
+
+func (a *Addon) hasUnit(name string) bool {
+	return slices.Contains(a.Units, name) || slices.Contains(a.Processes, name)
+}
+
+// find returns the main program of an installation's process or unit of that name, or else the first that matches.
+func find(name string, matches func(*Addon) bool) *Addon {
+	for _, d := range distro.All {
+		if program, isOwn := d.Processes[name]; isOwn {
+			return first(func(a *Addon) bool { return a.Name == string(program) })
+		}
+	}
+	return first(matches)
+}
+
+func first(matches func(*Addon) bool) *Addon {
+	if i := slices.IndexFunc(known, matches); i >= 0 {
+		return known[i]
+	}
+	return unknown
+}
+
+// usualName removes a version from a name, and replaces a name that an installation has chosen.
+func usualName(name string) string {
+	name = versionSuffix.ReplaceAllString(name, "")
+	for _, d := range distro.All {
+		if usual, isAlias := d.Aliases[name]; isAlias {
+			return usual
+		}
+	}
+	return name
+}

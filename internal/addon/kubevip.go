@@ -1,0 +1,9 @@
+package addon
+
+// kubeVIP is kube-vip, which holds the virtual address of the API servers.
+var kubeVIP = &Addon{
+	Name:      "kube-vip",
+	Provides:  APIAccess,
+	Workloads: []string{"kube-vip", "kube-vip-ds"},
+	Processes: []string{"kube-vip"},
+}

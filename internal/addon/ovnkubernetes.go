@@ -1,0 +1,12 @@
+package addon
+
+// ovnKubernetes is OVN-Kubernetes. It needs openVSwitch.
+var ovnKubernetes = &Addon{
+	Name:       "ovn-kubernetes",
+	Provides:   PodNetwork,
+	MayProvide: Services,
+	Namespaces: []string{"ovn-kubernetes"},
+	Workloads:  []string{"ovnkube-node", "ovnkube-control-plane", "ovnkube-master", "ovnkube-db", "ovnkube-identity"},
+	Processes:  []string{"ovnkube", "ovnkube-identity", "ovn-k8s-cni-overlay"},
+	Interfaces: []string{"ovn-k8s-mp0"},
+}

@@ -1,0 +1,56 @@
+package addon
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// AppLabel is the label that says to which add-on a pod belongs.
+const AppLabel = "k8s-app"
+
+// Pod is what is known of a pod. All fields but Name may be empty.
+type Pod struct {
+	Name     string
+	Node     string // without it, a static pod is not recognized
+	Workload string // the DaemonSet, Deployment or StatefulSet that owns it
+	App      string // the value of AppLabel
+}
+
+var (
+	// podSuffixes are what controllers append to the name of a workload. Kubernetes generates them without vowels, which
+	// tells them from words.
+	podSuffixes = []*regexp.Regexp{
+		regexp.MustCompile(`-[^aeiouy.-]{5}$`),                   // DaemonSet
+		regexp.MustCompile(`-[^aeiouy.-]{6,10}-[^aeiouy.-]{5}$`), // Deployment
+		regexp.MustCompile(`-\d+$`),                              // StatefulSet
+	}
+	// versionSuffix is part of the name of some workloads, such as metrics-server-v0.4.5 on GKE.
+	versionSuffix = regexp.MustCompile(`-v\d[\d.]*$`)
+)
+
+// BelongsTo reports whether the pod is one of a workload, or the static pod of that name.
+func (p Pod) BelongsTo(workload string) bool { return slices.Contains(p.workloads(), workload) }
+
+// workloads returns the names that the workload of the pod may have.
+func (p Pod) workloads() []string {
+	if p.Workload != "" {
+		return []string{p.Workload}
+	}
+	names := []string{p.Name}
+	// The name of a static pod ends with that of its node. Either may have a domain that the other lacks.
+	if name, isStatic := strings.CutSuffix(withoutDomain(p.Name), "-"+withoutDomain(strings.ToLower(p.Node))); isStatic {
+		names = append(names, name)
+	}
+	for _, suffix := range podSuffixes {
+		if at := suffix.FindStringIndex(p.Name); at != nil {
+			names = append(names, p.Name[:at[0]])
+		}
+	}
+	return names
+}
+
+func withoutDomain(name string) string {
+	name, _, _ = strings.Cut(name, ".")
+	return name
+}
