@@ -9,20 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 )
-
-// pluginInterfaces are the interfaces that network plugins give to a node itself. A tunnel comes
-// before the bridge behind it.
-var pluginInterfaces = []string{
-	"cilium_host",                                                          // Cilium. It comes first, because clusters that change to it keep the others
-	"flannel.1", "flannel-v6.1", "flannel-wg", "flannel-wg-v6", "flannel0", // flannel, Canal, k3s
-	"vxlan.calico", "vxlan-v6.calico", "tunl0", "wireguard.cali", "wg-v6.cali", // Calico
-	"ovn-k8s-mp0", "ovn0", // OVN-Kubernetes, Kube-OVN
-	"antrea-gw0",   // Antrea
-	"weave",        // Weave Net
-	"kube-bridge",  // kube-router
-	"cni0", "cbr0", // the bridge and kubenet plugins
-}
 
 // Addresses returns this node's own addresses in the pod network, at most one of each
 // family. s are the settings of the check.
@@ -85,5 +73,5 @@ func (s *settings) interfaceNames() []string {
 	if s.Interface != "" {
 		return []string{s.Interface}
 	}
-	return pluginInterfaces
+	return addon.Collect(func(a *addon.Addon) []string { return a.Interfaces })
 }

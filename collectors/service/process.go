@@ -2,12 +2,14 @@ package service
 
 import (
 	"bufio"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
@@ -71,16 +73,26 @@ func readListeners(table string) (sockets []string) {
 	return sockets
 }
 
-// replacements are the programs of network plugins that can implement Services.
-var replacements = []string{"cilium-agent", "ovnkube", "kube-router", "antrea-agent", "calico-node"}
-
-// findReplacement returns the program that implements Services on a node without kube-proxy, or "".
+// findReplacement returns the program that implements Services on a node without kube-proxy, or "". If several
+// may do that, it names all.
 func findReplacement(files nodefiles.Files) string {
-	running := files.HostNetworkProcesses(append([]string{"kube-proxy"}, replacements...)...)
-	hasProxyPod := len(files.Glob("/var/log/pods/*_kube-proxy-*")) > 0 // it may have crashed
-	i := slices.IndexFunc(replacements, func(program string) bool { return running[program] != "" })
-	if i < 0 || hasProxyPod || running["kube-proxy"] != "" {
+	var candidates []string
+	for _, a := range addon.All {
+		if a.MayProvide == addon.Services {
+			candidates = append(candidates, addon.CutByKernel(a.Processes[0]))
+		}
+	}
+	running := files.HostNetworkProcesses(append(candidates, "kube-proxy")...)
+	if running["kube-proxy"] != "" || hasProxyPod(files) {
 		return ""
 	}
-	return replacements[i]
+	return strings.Join(slices.Sorted(maps.Keys(running)), " or ")
+}
+
+// hasProxyPod reports whether the node has a pod of kube-proxy, which may have crashed. The container shows a static pod
+// if the name of the node is not known.
+func hasProxyPod(files nodefiles.Files) bool {
+	return slices.ContainsFunc(files.LoggedPods(), func(pod nodefiles.LoggedPod) bool {
+		return pod.Program == addon.KubeProxy || len(files.Glob(pod.Directory+"/kube-proxy")) > 0
+	})
 }

@@ -114,7 +114,7 @@ func TestEachNameLeadsToItsProgram(t *testing.T) {
 			expect(name, Named(name))
 		}
 		for _, name := range a.Processes {
-			expect(name, OfProcess(name[:min(len(name), maxProcessName)]))
+			expect(name, OfProcess(CutByKernel(name)))
 		}
 		for _, name := range slices.Concat(a.Processes, a.Units) {
 			expect(name, OfUnit(name+".service"))

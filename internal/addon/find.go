@@ -16,10 +16,13 @@ var (
 	unknown = &Addon{}
 )
 
+// CutByKernel returns the name of a process as the kernel has it.
+func CutByKernel(process string) string { return process[:min(len(process), maxProcessName)] }
+
 // OfProcess returns the program of a process, whose name the kernel may have cut.
 func OfProcess(name string) *Addon {
 	isIt := func(process string) bool {
-		return name == process || name == process[:min(len(process), maxProcessName)]
+		return name == process || name == CutByKernel(process)
 	}
 	return find(name, func(a *Addon) bool { return slices.ContainsFunc(a.Processes, isIt) })
 }

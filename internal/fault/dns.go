@@ -1,5 +1,7 @@
 package fault
 
+import "github.com/grapevine-mesh/grapevine/internal/addon"
+
 // DNS is a failure of the cluster's DNS.
 const DNS Name = "dns"
 
@@ -26,8 +28,8 @@ var DNSKind = &Kind{
 	Placeholder: "ADDRESS:53",
 	Logs:        []Log{{PodsOf: DNS}},
 	Steps: []Step{
-		{On: Kubectl, Text: "See whether its pods run", Command: "kubectl -n kube-system get deployment,pods -o wide -l k8s-app=kube-dns"},
-		{On: Kubectl, Text: "They run? See what they log", Command: "kubectl -n kube-system logs -l k8s-app=kube-dns --prefix --tail=30"},
+		{On: Kubectl, Text: "See whether its pods run", Command: addon.ListDNSPods},
+		{On: Kubectl, Text: "They run? See what they log", Command: addon.ShowDNSLogs},
 		{On: FaultyNode, Text: "Ask it", Command: "dig @{host} kubernetes.default.svc.cluster.local +time=2 +tries=1"},
 	},
 	Forms: map[Form]Variant{
@@ -35,12 +37,12 @@ var DNSKind = &Kind{
 		NoForwarding: noForwardingVariant,
 		SilentToPods: silentToPodsVariant,
 		WrongSelector: {Steps: []Step{
-			{On: Kubectl, Text: "Make the Service select the pods of cluster DNS", Command: "kubectl -n kube-system set selector service kube-dns k8s-app=kube-dns"},
+			{On: Kubectl, Text: "Make the Service select the pods of cluster DNS", Command: addon.SelectDNSPods},
 		}},
 		NoEndpoints: {Steps: []Step{
-			{On: Kubectl, Text: "See whether there are pods", Command: "kubectl -n kube-system get deployment,pods -o wide -l k8s-app=kube-dns"},
-			{On: Kubectl, Text: "0/0? Start two", Command: "kubectl -n kube-system scale deployment -l k8s-app=kube-dns --replicas=2"},
-			{On: Kubectl, Text: "They crash? Read why", Command: "kubectl -n kube-system logs -l k8s-app=kube-dns --prefix --tail=30"},
+			{On: Kubectl, Text: "See whether there are pods", Command: addon.ListDNSPods},
+			{On: Kubectl, Text: "0/0? Start two", Command: addon.StartDNSPods},
+			{On: Kubectl, Text: "They crash? Read why", Command: addon.ShowDNSLogs},
 		}},
 	},
 }

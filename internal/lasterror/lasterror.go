@@ -3,10 +3,8 @@
 package lasterror
 
 import (
-	"cmp"
 	"context"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -121,16 +119,11 @@ func (n node) read(ctx context.Context, declared fault.Log, problem *health.Resu
 // its name is.
 func (n node) readPodsOf(name fault.Name) (logs []excerpt) {
 	const maxPods = 3
-	host, _ := os.Hostname()
-	nodeName := cmp.Or(n.Kubelet().Node, host)
 	namespaces := addon.Namespaces()
 	programs := map[string]*addon.Addon{} // by the directory of the pod
-	for _, directory := range n.Glob(podLogs + "/*") {
-		namespace, nameAndUID, _ := strings.Cut(filepath.Base(directory), "_")
-		pod, _, _ := strings.Cut(nameAndUID, "_")
-		program := addon.OfPod(addon.Pod{Name: pod, Node: nodeName})
-		if slices.Contains(namespaces, namespace) && fault.BrokenBy(program) == name {
-			programs[directory] = program
+	for _, pod := range n.LoggedPods() {
+		if slices.Contains(namespaces, pod.Namespace) && fault.BrokenBy(pod.Program) == name {
+			programs[pod.Directory] = pod.Program
 		}
 	}
 	for _, pod := range n.newest(slices.Collect(maps.Keys(programs)), maxPods) {

@@ -8,6 +8,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
@@ -20,9 +21,7 @@ const (
 )
 
 // policyPrefixes begin the names of the chains and tables that implement network policies.
-var policyPrefixes = []string{
-	"cali", "CILIUM", "ANTREA", "AZURE-NPM", "WEAVE-NPC", "KUBE-ROUTER", "KUBE-POD-FW", "KUBE-NWPLCY", "kube-router", "kube-network-policies", "kindnet",
-}
+var policyPrefixes = addon.Collect(func(a *addon.Addon) []string { return a.PolicyPrefixes })
 
 var familyNames = map[nftables.TableFamily]string{
 	nftables.TableFamilyIPv4: "ip",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/nftables"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/neighbours"
 )
@@ -77,7 +78,8 @@ func (i *Inspector) forAllPods(f Flow, inspect func(f Flow, device string) *Obst
 // vSwitch bypass them.
 func (r route) isForwardedByKernel() bool {
 	isPlainDevice := r.link.Type() == "bridge" || r.link.Type() == "veth"
-	return isPlainDevice && !r.gateway.IsValid() && !hasAnyPrefix(r.name(), "cilium", "lxc")
+	bypassing := addon.Collect(func(a *addon.Addon) []string { return a.BypassPrefixes })
+	return isPlainDevice && !r.gateway.IsValid() && !hasAnyPrefix(r.name(), bypassing...)
 }
 
 // unusedAddress returns the last free address in the block of 64 that has the pod. Nodes seldom get smaller blocks.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -146,12 +147,20 @@ func (f Files) readEtcdCommand(file string) command {
 	return command{flags: map[string]string{"config-file": file}}
 }
 
-// namedPurposes are found in the names of services, manifests and data directories.
-var namedPurposes = []health.EtcdPurpose{health.EventsEtcd, "leases", "calico", "cilium", "flannel"}
+// namedPurposes returns those that are found in the names of services, manifests and data directories.
+func namedPurposes() []health.EtcdPurpose {
+	purposes := []health.EtcdPurpose{health.EventsEtcd, "leases"}
+	for _, a := range addon.All {
+		if a.MayRunEtcd {
+			purposes = append(purposes, health.EtcdPurpose(a.Name))
+		}
+	}
+	return purposes
+}
 
 func (s *etcdStart) purposeByName() health.EtcdPurpose {
 	words := strings.FieldsFunc(s.service+" "+s.config+" "+s.data(), func(r rune) bool { return !unicode.IsLetter(r) })
-	for _, purpose := range namedPurposes {
+	for _, purpose := range namedPurposes() {
 		if slices.Contains(words, string(purpose)) {
 			return purpose
 		}

@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 )
 
 // stage is where a pod is on its way to running.
@@ -127,7 +129,7 @@ func mayLackOwnVolume(pod *corev1.Pod) bool {
 }
 
 // networkAnnotations ask a network plugin for particular networks or addresses.
-var networkAnnotations = []string{"k8s.v1.cni.cncf.io/", "v1.multus-cni.io/", "cni.projectcalico.org/ip", "ipam.cilium.io/", "ovn.kubernetes.io/ip_pool"}
+var networkAnnotations = addon.Collect(func(a *addon.Addon) []string { return a.Annotations })
 
 // minSandboxMemory is the memory limit, in bytes, below which runc itself may be killed.
 const minSandboxMemory = 16 << 20

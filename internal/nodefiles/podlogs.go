@@ -1,0 +1,29 @@
+package nodefiles
+
+import (
+	"cmp"
+	"os"
+	"path"
+	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/addon"
+)
+
+// LoggedPod is a pod for whose logs the kubelet has a directory. It may have ended.
+type LoggedPod struct {
+	Directory string // NAMESPACE_NAME_UID, with a directory for each container
+	Namespace string
+	Program   *addon.Addon // by its name alone
+}
+
+// LoggedPods returns the pods of this node. It needs neither the API server nor the container runtime.
+func (f Files) LoggedPods() (pods []LoggedPod) {
+	host, _ := os.Hostname()
+	node := cmp.Or(f.Kubelet().Node, host)
+	for _, directory := range f.Glob("/var/log/pods/*") {
+		namespace, nameAndUID, _ := strings.Cut(path.Base(directory), "_")
+		name, _, _ := strings.Cut(nameAndUID, "_")
+		pods = append(pods, LoggedPod{directory, namespace, addon.OfPod(addon.Pod{Name: name, Node: node})})
+	}
+	return pods
+}
