@@ -58,7 +58,7 @@ func TestCommandFitsTheRuntime(t *testing.T) {
 		"k3s":                         {"containerd://2.1.4-k3s1", "v1.34.1+k3s1", "", "k3s ctr -n k8s.io images import -"},
 		"k3s with Docker":             {"docker://28.0.1", "v1.34.1+k3s1", "", "docker load"},
 		"k3s with another containerd": {"containerd://2.1.4", "v1.34.1+k3s1", "", "ctr -n k8s.io images import -"},
-		"RKE2":                        {"containerd://2.1.4-k3s2", "v1.34.1+rke2r1", "", "/var/lib/rancher/rke2/bin/ctr -a /run/k3s/"},
+		"RKE2":                        {"containerd://2.1.4-k3s2", "v1.34.1+rke2r1", "", "/var/lib/rancher/rke2/bin/ctr --address /run/k3s/"},
 		"k0s":                         {"containerd://1.7.28", "v1.34.1+k0s", "", "k0s ctr images import -"},
 		"MicroK8s":                    {"containerd://1.7.28", "v1.34.1", "microk8s.io/cluster", "microk8s ctr images import -"},
 		"CRI-O":                       {"cri-o://1.34.0", "v1.34.1", "", "podman load"},

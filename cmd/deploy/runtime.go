@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
 // containerRuntime has the shell commands for the images of a node.
@@ -16,24 +18,15 @@ type containerRuntime struct {
 func runtimeOf(node corev1.Node) (containerRuntime, error) {
 	info := node.Status.NodeInfo
 	name, version, _ := strings.Cut(info.ContainerRuntimeVersion, "://")
-	isBundled := strings.Contains(version, "-k3s") // k3s and RKE2 can also use the containerd of the host
-	switch {
-	case name == "docker":
+	switch name {
+	case "docker":
 		return likeDocker("docker"), nil
-	case name == "cri-o":
+	case "cri-o":
 		return likeDocker("podman"), nil // it shares its images with CRI-O
-	case name != "containerd":
-		return containerRuntime{}, fmt.Errorf("images cannot be loaded into the runtime %q", name)
-	case isBundled && strings.Contains(info.KubeletVersion, "+rke2"):
-		return containerd("/var/lib/rancher/rke2/bin/ctr -a /run/k3s/containerd/containerd.sock -n k8s.io"), nil
-	case isBundled:
-		return containerd("k3s ctr -n k8s.io"), nil
-	case strings.Contains(info.KubeletVersion, "+k0s"):
-		return containerd("k0s ctr"), nil // k0s and MicroK8s select the namespace themselves
-	case node.Labels["microk8s.io/cluster"] != "":
-		return containerd("microk8s ctr"), nil
+	case "containerd":
+		return containerd(distro.CtrOf(info.KubeletVersion, version, node.Labels)), nil
 	}
-	return containerd("ctr -n k8s.io"), nil
+	return containerRuntime{}, fmt.Errorf("images cannot be loaded into the runtime %q", name)
 }
 
 func containerd(ctr string) containerRuntime {

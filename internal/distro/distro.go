@@ -2,6 +2,8 @@
 // commands. It reads nothing from the node: package nodefiles does that.
 package distro
 
+import "slices"
+
 // All has all installations, in the order in which a node is searched for them.
 var All = []*Distro{Kubeadm, k3s, rke2, k0s, talos, microk8s, kops, openshift, bottlerocket, managed}
 
@@ -13,6 +15,11 @@ type Distro struct {
 
 	Layouts          []Layout
 	ContainerdSocket string // if it brings a containerd of its own
+	Ctr              Ctr    // for that containerd
+	// KubeletDirectory has the volumes of pods. It is set if the kubelet is no service of its own, so its flags may be unknown.
+	KubeletDirectory string
+	// ServiceCgroup is set if the installation has no systemd. Each of its services has a cgroup below it.
+	ServiceCgroup string
 	// ForwardingMark is set if the installation turns on IP forwarding when it starts. The path exists from then
 	// until the next reboot.
 	ForwardingMark string
@@ -43,6 +50,7 @@ type Distro struct {
 type Role struct {
 	Service         string    // that runs all of Kubernetes on the node, if one does
 	HasControlPlane bool      // a restart of Service restarts the control plane, too
+	Children        []Program // processes of Service whose flags have to be read
 	OneProgram      []Program // that always stop together, the main one first
 }
 
@@ -102,6 +110,27 @@ func Units() []string { return collect(func(d *Distro) []string { return d.Units
 
 // Namespaces returns the Namespaces of all installations.
 func Namespaces() []string { return collect(func(d *Distro) []string { return d.Namespaces }) }
+
+// KubeletDirectories returns each KubeletDirectory that is set.
+func KubeletDirectories() (directories []string) {
+	for _, d := range All {
+		if d.KubeletDirectory != "" {
+			directories = append(directories, d.KubeletDirectory)
+		}
+	}
+	return directories
+}
+
+// IsChild reports whether a program is among the Children of an installation's service.
+func IsChild(service string, program Program) bool {
+	roles := collect(func(d *Distro) []Role { return []Role{d.Server, d.Worker} })
+	return slices.ContainsFunc(roles, func(r Role) bool { return r.Service == service && slices.Contains(r.Children, program) })
+}
+
+// IsServiceCgroup reports whether a cgroup is the ServiceCgroup of an installation.
+func IsServiceCgroup(cgroup string) bool {
+	return slices.ContainsFunc(All, func(d *Distro) bool { return d.ServiceCgroup == cgroup })
+}
 
 func collect[T any](of func(*Distro) []T) []T {
 	var all []T

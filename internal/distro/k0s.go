@@ -25,8 +25,10 @@ var k0s = &Distro{
 		},
 	},
 	ContainerdSocket: "/run/k0s/containerd.sock",
+	Ctr:              Ctr{Command: string(k0sCtr), KubeletVersion: "+k0s"},
+	KubeletDirectory: "/var/lib/k0s/kubelet",
 
-	Server:    Role{Service: "k0scontroller", HasControlPlane: true},
+	Server:    Role{Service: "k0scontroller", HasControlPlane: true, Children: []Program{APIServer}},
 	Worker:    Role{Service: "k0sworker", OneProgram: []Program{Kubelet, Runtime, APIProxy}},
 	Units:     []string{"k0s*.service"},
 	Processes: map[string]Program{"k0s": Kubelet, "k0scontroller": APIServer, "k0sworker": Kubelet},

@@ -29,6 +29,7 @@ var k3s = &Distro{
 		},
 	},
 	ContainerdSocket: "/run/k3s/containerd/containerd.sock",
+	Ctr:              Ctr{Command: string(k3sCtr), KubeletVersion: "+k3s", RuntimeVersion: "-k3s"},
 	ForwardingMark:   "/run/k3s",
 
 	Server:    Role{Service: "k3s", HasControlPlane: true, OneProgram: []Program{APIServer, Runtime, Kubelet, Scheduler, ControllerManager}},

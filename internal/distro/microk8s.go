@@ -27,6 +27,8 @@ var microk8s = &Distro{
 		},
 	},
 	ContainerdSocket: "/var/snap/microk8s/common/run/containerd.sock",
+	Ctr:              Ctr{Command: string(microk8sCtr), Label: "microk8s.io/cluster"},
+	KubeletDirectory: "/var/snap/microk8s/common/var/lib/kubelet",
 
 	Units: []string{"snap.microk8s.daemon-kubelite.service"},
 	Processes: map[string]Program{

@@ -23,6 +23,7 @@ var rke2 = &Distro{
 		},
 	},
 	ContainerdSocket: "/run/k3s/containerd/containerd.sock",
+	Ctr:              Ctr{Command: "/var/lib/rancher/rke2/bin/" + string(rke2Ctr), KubeletVersion: "+rke2", RuntimeVersion: "-k3s"},
 	ForwardingMark:   "/run/k3s",
 
 	Server:    Role{Service: "rke2-server"},

@@ -20,6 +20,7 @@ var talos = &Distro{
 			EtcdClient:    "/system/secrets/etcd/admin",
 		},
 	},
+	ServiceCgroup: "/podruntime",
 	Components: map[Program]Component{
 		Kubelet:           {Log: File{"/var/log/kubelet.log"}, ShowLog: "talosctl -n {address} logs kubelet --tail 50", Restart: talosRestartKubelet},
 		Runtime:           {Log: File{"/var/log/cri.log"}, ShowLog: "talosctl -n {address} logs cri --tail 50", Restart: talosReboot},

@@ -6,9 +6,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
-// owner is what has started a process. It is empty for a service of Talos, which has no systemd.
+// owner is what has started a process. It is empty for a service on a node without systemd.
 type owner struct {
 	service     string // without the suffix ".service"
 	inStaticPod bool
@@ -24,8 +26,8 @@ var (
 	staticPodOfRuntime = regexp.MustCompile(`^(?:/\.\.)*(?:(?:/[^/]+\.slice)*/containerd\.service)?/kubepods-(?:burstable-|besteffort-)?pod[0-9a-f]{32}\.slice:[^/]+$`)
 	// serviceCgroup matches the cgroup of a service in any slice.
 	serviceCgroup = regexp.MustCompile(`^(?:/\.\.)*(?:/[^/]+\.slice)*/([^/]+)\.service$`)
-	// talosCgroup matches the cgroup of a service of Talos.
-	talosCgroup = regexp.MustCompile(`^(?:/\.\.)*/podruntime/([^/]+)$`)
+	// secondLevelCgroup matches what may be the cgroup of a service on a node without systemd.
+	secondLevelCgroup = regexp.MustCompile(`^(?:/\.\.)*(/[^/]+)/([^/]+)$`)
 	// tenantSlice matches the slices below which users and pods may create cgroups.
 	tenantSlice = regexp.MustCompile(`/(?:user|user-[^/]+|[^/]*kubepods[^/]*)\.slice/`)
 )
@@ -77,11 +79,10 @@ func ownerOf(cgroup, program string) (found owner, trusted bool) {
 		return owner{inStaticPod: true}, true
 	}
 	if match := serviceCgroup.FindStringSubmatch(cgroup); match != nil {
-		isOfK0s := match[1] == "k0scontroller" && program == "kube-apiserver" // only its flags tell where it listens
-		return owner{service: match[1]}, isOfK0s || isNamedAfter(match[1], program)
+		return owner{service: match[1]}, distro.IsChild(match[1], distro.Program(program)) || isNamedAfter(match[1], program)
 	}
-	match := talosCgroup.FindStringSubmatch(cgroup)
-	return owner{}, match != nil && match[1] == program
+	match := secondLevelCgroup.FindStringSubmatch(cgroup)
+	return owner{}, match != nil && distro.IsServiceCgroup(match[1]) && match[2] == program
 }
 
 var notLetters = regexp.MustCompile(`[^a-z]+`)

@@ -5,14 +5,12 @@ import (
 	"path"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // socketInPod is below the directory that the kubelet has for a pod.
 const socketInPod = "volumes/kubernetes.io~empty-dir/grapevine-probe/socket"
-
-// otherKubeletDirectories are those of installations whose kubelet is no service of its own, so its flags may be unknown.
-var otherKubeletDirectories = []string{"/var/lib/k0s/kubelet", "/var/snap/microk8s/common/var/lib/kubelet"}
 
 // Find connects to the probe pod of this node, and returns nil if none runs. Only one namespace counts, because a pod
 // that poses as the probe pod could make the node look broken. The names of the kubelet's log directories,
@@ -20,7 +18,7 @@ var otherKubeletDirectories = []string{"/var/lib/k0s/kubelet", "/var/snap/microk
 func Find(files nodefiles.Files, namespace string) *Pod {
 	for _, logs := range files.Glob("/var/log/pods/" + namespace + "_*-probe-*") {
 		uid := logs[strings.LastIndex(logs, "_")+1:]
-		for _, root := range append([]string{files.KubeletDirectory()}, otherKubeletDirectories...) {
+		for _, root := range append([]string{files.KubeletDirectory()}, distro.KubeletDirectories()...) {
 			// Only the directory is resolved: the pod controls the links below it.
 			socket := path.Join(files.ResolvedPath(path.Join(root, "pods", uid)), socketInPod)
 			if _, err := nodefiles.UseLocal(files, socket, os.Lstat); err != nil {
