@@ -29,7 +29,7 @@ func (c Container) Pattern() string {
 	if c.Namespace != "" {
 		return "/var/log/pods/" + c.Namespace + "_*/" + string(c.Program) + "/*.log"
 	}
-	return "/var/log/pods/kube-system_" + string(c.Program) + "-*/*/*.log"
+	return "/var/log/pods/kube-system_" + string(c.Program) + "-*/" + string(c.Program) + "/*.log"
 }
 
 // How much of a log is shown: fewer lines if they are long.
