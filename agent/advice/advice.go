@@ -61,7 +61,7 @@ func For(c *Cause) (steps []Step, avoid string) {
 	templates := c.templates()
 	w := writer{cause: c}
 	if c.hasExited() {
-		w.write(fault.Step{On: fault.OneFaultyNode, Text: "Correct what its last error names. A restart alone does not help"})
+		w.write(fault.Step{On: fault.OneFaultyNode, Text: "Correct what the last error names. A restart alone does not help"})
 	}
 	for _, template := range templates {
 		if !c.isDone(template) && !w.write(template) {
@@ -69,9 +69,9 @@ func For(c *Cause) (steps []Step, avoid string) {
 		}
 	}
 	if !c.hasExited() && slices.ContainsFunc(templates, c.isDone) {
-		sentence := "If it still fails, correct what its last error names"
+		sentence := "If the problem lasts, correct what the last error names"
 		if len(w.steps) == 0 {
-			sentence = "Correct what its last error names"
+			sentence = "Correct what the last error names"
 		}
 		w.write(fault.Step{On: fault.OneFaultyNode, Text: sentence})
 	}

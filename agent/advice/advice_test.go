@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,48 +63,48 @@ func TestStepsFitTheNode(t *testing.T) {
 		want  []Step
 	}{
 		{"another data directory", Cause{Fault: fault.CRIKind, Node: moved}, []Step{
-			{"On n1: Restart it. Pods keep running.", "systemctl restart k3s-agent"},
-			{"On n1: It stops or hangs again? Read why.", "tail -n 30 /data/k3s/agent/containerd/containerd.log"},
+			{"On n1: Restart the container runtime. Pods keep running.", "systemctl restart k3s-agent"},
+			{"On n1: If the runtime stops or hangs again, read its log.", "tail -n 30 /data/k3s/agent/containerd/containerd.log"},
 		}},
 		{"a worker of k3s", Cause{Fault: fault.KubeletKind, Node: node("k3s", false)}, []Step{
-			{"On n1: Restart it. Pods keep running.", "systemctl restart k3s-agent"},
-			{"On n1: It stops again? Read why.", "journalctl --no-pager -u k3s-agent -n 50"},
+			{"On n1: Restart the kubelet. Pods keep running.", "systemctl restart k3s-agent"},
+			{"On n1: If the kubelet stops again, read its log.", "journalctl --no-pager -u k3s-agent -n 50"},
 		}},
 		{"etcd as a service", Cause{Fault: fault.EtcdKind, Form: fault.Hangs, Node: kubespray}, []Step{
-			{"On n1: Restart this member only. Pods keep running.", "systemctl restart etcd"},
-			{"On n1: It hangs again? Read why.", "journalctl --no-pager -u etcd -n 50"},
-			{"On n1: Wait until it has started. Then see whether the members are healthy.", "etcdctl endpoint health --cluster"},
+			{"On n1: Restart only this etcd member. Pods keep running.", "systemctl restart etcd"},
+			{"On n1: If etcd hangs again, read its log.", "journalctl --no-pager -u etcd -n 50"},
+			{"On n1: Wait until etcd has started. Then see whether the members are healthy.", "etcdctl endpoint health --cluster"},
 		}},
 		{"etcd as a service that has stopped", Cause{Fault: fault.EtcdKind, Form: fault.NotRunning, Node: kubespray}, []Step{
-			{"On n1: Start it. Pods keep running.", "systemctl restart etcd"},
-			{"On n1: Still down? Read why, repair that, and start it again.", "journalctl --no-pager -u etcd -n 50"},
+			{"On n1: Start etcd. Pods keep running.", "systemctl restart etcd"},
+			{"On n1: If etcd stays down, read its log, repair the error, and start it again.", "journalctl --no-pager -u etcd -n 50"},
 		}},
 		{"one service for all", Cause{Fault: fault.CertificatesKind, Node: node("k3s", true)}, []Step{
 			{"On n1: Renew the certificates. Pods keep running. The whole control plane of this node restarts.", "systemctl restart k3s"},
 		}},
 		{"etcdctl needs certificates", Cause{Fault: fault.EtcdDiskKind, Node: node("k3s", true)}, []Step{
 			{"On n1: See what else writes to the disk, and stop it. If nothing does, the disk is failing, or too slow for etcd.", "pidstat -d 5 1"},
-			{"On n1: Is the etcd leader there? Find the ID of another member. Install etcdctl if it is missing.", `etcdctl() { command etcdctl --cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt --cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt --key=/var/lib/rancher/k3s/server/tls/etcd/client.key "$@"; }; etcdctl endpoint status --cluster -w table`},
-			{"On n1: Make that member the leader.", "etcdctl move-leader ID"},
+			{"On n1: If this node has the etcd leader, find the ID of another member. Install etcdctl if it is missing.", `etcdctl() { command etcdctl --cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt --cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt --key=/var/lib/rancher/k3s/server/tls/etcd/client.key "$@"; }; etcdctl endpoint status --cluster -w table`},
+			{"On n1: Make the other member the etcd leader.", "etcdctl move-leader ID"},
 		}},
 		{"a control plane of somebody else", Cause{Fault: fault.SchedulerKind, Node: node("managed", false)}, []Step{
 			{askProvider, ""},
 		}},
 		{"a worker complains of the API server", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "10.0.0.9:6443", Node: node("kubeadm", false), Server: server}, []Step{
-			{"On cp-1: Restart it.", "crictl stop $(crictl ps -q --name '^kube-apiserver$')"},
-			{"On cp-1: It hangs again? Read why.", "ls -t /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log | head -1 | xargs -r tail -n 30"},
+			{"On cp-1: Restart kube-apiserver.", "crictl stop $(crictl ps -q --name '^kube-apiserver$')"},
+			{"On cp-1: If kube-apiserver hangs again, read its log.", "ls -t /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log | head -1 | xargs -r tail -n 30"},
 		}},
 		{"a worker complains of its load balancer", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "127.0.0.1:6444", Node: node("k3s", false), Server: node("k3s", true)}, []Step{
-			{"On n1: Restart it. Pods keep running. The whole control plane of this node restarts.", "systemctl restart k3s"},
-			{"On n1: It hangs again? Read why.", "journalctl --no-pager -u k3s -n 50"},
+			{"On n1: Restart kube-apiserver. Pods keep running. The whole control plane of this node restarts.", "systemctl restart k3s"},
+			{"On n1: If kube-apiserver hangs again, read its log.", "journalctl --no-pager -u k3s -n 50"},
 		}},
 		{"kube-proxy in a pod", Cause{Fault: fault.ServiceKind, Form: fault.IPTables, Node: node("kubeadm", false)}, []Step{
 			{"Where kubectl works: Restart kube-proxy on n1. It writes its rules again.", "kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=n1"},
-			{"On n1: See whether there are rules now.", "iptables-save | grep -c KUBE-SVC"},
+			{"On n1: See whether kube-proxy has written its rules.", "iptables-save | grep -c KUBE-SVC"},
 		}},
 		{"several nodes", Cause{Fault: fault.CRIKind, Nodes: []string{"n1", "n2"}, Node: node("kubeadm", false)}, []Step{
-			{"On n1 and n2, one after the other: Restart it. Pods keep running.", "systemctl restart containerd"},
-			{"On n1 and n2: It stops or hangs again? Read why.", "journalctl --no-pager -u containerd -n 30"},
+			{"On n1 and n2, one after the other: Restart the container runtime. Pods keep running.", "systemctl restart containerd"},
+			{"On n1 and n2: If the runtime stops or hangs again, read its log.", "journalctl --no-pager -u containerd -n 30"},
 		}},
 	} {
 		if got, _ := For(&tc.cause); !slices.Equal(got, tc.want) {
@@ -143,7 +144,7 @@ func TestSentenceAboutPodsFitsTheCommand(t *testing.T) {
 	}
 
 	steps, _ = For(&Cause{Fault: fault.CRIKind, Node: Node{Name: "n1", Installation: distro.Installation{Runtime: "docker"}}})
-	if want := (Step{"On n1: Restart it. The pods of the node may end.", "systemctl restart docker"}); steps[0] != want {
+	if want := (Step{"On n1: Restart the container runtime. The pods of the node may end.", "systemctl restart docker"}); steps[0] != want {
 		t.Errorf("with Docker: %q", steps[0])
 	}
 }
@@ -205,11 +206,23 @@ func TestCommandsFitTheInstallation(t *testing.T) {
 		"the CA of Talos":            {Cause{Fault: fault.CertificatesKind, Form: fault.Authority, Node: node("talos", true)}, "--talos=false --dry-run=false", "reboot"},
 		"no server is known":         {Cause{Fault: fault.SchedulerKind, Node: node("k3s", false)}, "On a node of the control plane", "k3s-agent"},
 		"ctr of RKE2":                {Cause{Fault: fault.CRIKind, Form: fault.NoPodImage, Node: node("rke2", false)}, "crictl.yaml; ctr --address", "`ctr"},
-		"a slow kubelet":             {Cause{Fault: fault.KubeletKind, Form: fault.Unexplained, Node: node("kubeadm", false)}, "top -b", "Restart it"},
+		"a slow kubelet":             {Cause{Fault: fault.KubeletKind, Form: fault.Unexplained, Node: node("kubeadm", false)}, "top -b", "Restart the kubelet"},
 	} {
 		steps, _ := For(&tc.cause)
 		if got := prose(steps); !strings.Contains(got, tc.has) || strings.Contains(got, tc.lacks) {
 			t.Errorf("%s:\n%s", name, got)
+		}
+	}
+}
+
+// A screen may show only one step, so none may be a question about the one before it, or call its subject "it".
+func TestStepsAreInstructions(t *testing.T) {
+	unclear := regexp.MustCompile(`\?|^(It|They|If (it|they)|\w+ (it|them))\b`)
+	for _, c := range examples() {
+		for _, s := range stepsOn(c.Node.Installer, c.Fault, c.Form) {
+			if unclear.MatchString(s.Text) {
+				t.Errorf("%s %s: %q; write it like \"If etcd hangs again, read its log\"", c.Fault.Name, c.Form, s.Text)
+			}
 		}
 	}
 }

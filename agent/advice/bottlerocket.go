@@ -11,7 +11,7 @@ var bottlerocketProcedures = procedures{
 	{fault.Docker, fault.Unexplained}:         withoutDocker,
 	{fault.Split, ""}:                         askOtherSide,
 	{fault.Clock, ""}: {
-		{On: fault.FaultyNode, Text: "See which time servers it asks. Let the node reach them, or set others", Command: "apiclient get settings.ntp"},
+		{On: fault.FaultyNode, Text: "See which time servers the node asks. Let the node reach them, or set others", Command: "apiclient get settings.ntp"},
 		{On: fault.FaultyNode, Text: "See what the time service logs", Command: "journalctl --no-pager -u chronyd -n 30"},
 	},
 	{fault.CRI, fault.NoPodImage}: {
@@ -26,6 +26,6 @@ var bottlerocketProcedures = procedures{
 	},
 	{fault.Any, fault.NoForwarding}: {
 		{On: fault.FaultyNode, Text: "See the settings of the kernel", Command: "apiclient get settings.kernel"},
-		{Text: "Set the one that the message names to 1 with apiclient set, and in the user data of new nodes"},
+		{Text: "Change the setting that the message names to 1 with apiclient set, and in the user data of new nodes"},
 	},
 }

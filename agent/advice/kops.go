@@ -23,7 +23,7 @@ var kopsReplaceNode = []fault.Step{
 		Command: "kops delete instance {node} --yes",
 	},
 	{
-		Text:    "No API server answers? Find the ID of the machine in your cloud, and delete it without a drain: all its pods end",
+		Text:    "If no API server answers, find the ID of the machine in your cloud, and delete it without a drain: all its pods end",
 		Command: "kops delete instance ID --cloudonly --yes",
 	},
 }

@@ -6,7 +6,7 @@ var microk8sProcedures = procedures{
 	{fault.Certificates, fault.Authority}: microk8sReplaceCA,
 	{fault.Certificates, fault.KubeletClient}: {
 		{
-			Text:    "MicroK8s renews this certificate when a node joins, and together with the CA. Is {node} the only node? Replace the CA there, and skip the other steps",
+			Text:    "MicroK8s renews this certificate when a node joins, and together with the CA. If {node} is the only node, replace the CA there, and skip the other steps",
 			Command: "{renew CA}",
 			If:      fault.OnServer,
 		},

@@ -7,7 +7,7 @@ var openshiftProcedures = procedures{
 	{fault.Certificates, fault.Authority}: openshiftRenewal,
 	{fault.Certificates, fault.KubeletClient}: {
 		{On: fault.Kubectl, Text: "See the requests of node-bootstrapper, and find the pending one for {node}", Command: "kubectl describe csr"},
-		{On: fault.Kubectl, Text: "Approve it. A request for the serving certificate may follow", Command: "kubectl certificate approve REQUEST"},
+		{On: fault.Kubectl, Text: "Approve the pending request. A request for the serving certificate may follow", Command: "kubectl certificate approve REQUEST"},
 	},
 	{fault.DNS, ""}:                  openshiftDNS,
 	{fault.DNS, fault.NoEndpoints}:   openshiftDNS,
@@ -16,15 +16,15 @@ var openshiftProcedures = procedures{
 
 var openshiftRenewal = []fault.Step{
 	{On: fault.Kubectl, Text: "Operators renew the certificates. See which one is degraded, and repair what it names", Command: "kubectl get clusteroperators"},
-	{On: fault.Kubectl, Text: "Was the cluster switched off? See the requests of its nodes, and approve the valid ones", Command: "kubectl get csr"},
+	{On: fault.Kubectl, Text: "If the cluster was switched off, list the certificate requests of its nodes, and approve the valid ones", Command: "kubectl get csr"},
 }
 
 var openshiftDNS = []fault.Step{
-	{On: fault.Kubectl, Text: "See whether its pods run", Command: "kubectl -n openshift-dns get daemonset,pods -o wide"},
+	{On: fault.Kubectl, Text: "See whether the DNS pods run", Command: "kubectl -n openshift-dns get daemonset,pods -o wide"},
 	{
 		On:      fault.Kubectl,
-		Text:    "They run or crash? See what they log",
+		Text:    "If the DNS pods run or crash, read their logs",
 		Command: "kubectl -n openshift-dns logs -l dns.operator.openshift.io/daemonset-dns=default -c dns --prefix --tail=30",
 	},
-	{On: fault.Kubectl, Text: "See what its operator reports", Command: "kubectl describe clusteroperator dns"},
+	{On: fault.Kubectl, Text: "See what the DNS operator reports", Command: "kubectl describe clusteroperator dns"},
 }

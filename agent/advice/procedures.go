@@ -54,6 +54,6 @@ var withoutDocker = []fault.Step{{Text: "Docker is not a service of {node}. Rest
 // askOtherSide is for a partition between nodes that do not have the program grapevine.
 var askOtherSide = []fault.Step{
 	{Text: "Open the status page of a node on the other side"},
-	{On: fault.FaultyNode, Text: "It answers? Then compare the routes, and look at the routers and firewalls between the two sides", Command: "{routes}"},
-	{Text: "It does not? Look at power and switches: they may be down"},
+	{On: fault.FaultyNode, Text: "If the other side answers, compare the routes, and look at the routers and firewalls between the two sides", Command: "{routes}"},
+	{Text: "If the other side does not answer, check power and switches: its nodes may be down"},
 }

@@ -11,7 +11,7 @@ func rancherProcedures(product string) procedures {
 				Text:    "On that server, create new CAs that the old ones have signed. Note the new tokens",
 				Command: "PRODUCT=" + product + " DATA_DIR={data} bash rotate-default-ca-certs.sh",
 			},
-			{Text: "On that server, store them in the cluster", Command: "{renew CA}"},
+			{Text: "On that server, store the new CAs in the cluster", Command: "{renew CA}"},
 			{Text: "Give the new tokens to the nodes that have joined with a secure token. Then restart " + product + " on each node, servers first, and replace your kubeconfig"},
 		},
 		{fault.Certificates, fault.KubeletClient}: {

@@ -31,7 +31,7 @@ func Overview(kinds []*fault.Kind) []string {
 		steps, avoid := For(Example(kind, ""))
 		var sentences []string
 		if kind.Title != "" {
-			sentences = append(sentences, kind.Title+"?")
+			sentences = append(sentences, `For the problem "`+kind.Title+`":`)
 		}
 		if len(steps) > 0 {
 			sentences = append(sentences, steps[0].sentence())

@@ -12,25 +12,25 @@ const (
 // kubelet and runtime, and does not have the files of the node in their usual places.
 var talosProcedures = procedures{
 	{fault.APIServer, ""}: {
-		{On: fault.Server, Text: "Ask it which of its checks fails", Command: "kubectl --server=https://{address}:6443 get --raw '/readyz?verbose'"},
-		{On: fault.Server, Text: "Read its log", Command: "{log kube-apiserver}"},
+		{On: fault.Server, Text: "Ask the API server which of its checks fails", Command: "kubectl --server=https://{address}:6443 get --raw '/readyz?verbose'"},
+		{On: fault.Server, Text: "Read the log of the API server", Command: "{log kube-apiserver}"},
 	},
 	{fault.APIServer, fault.Balancer}: {
-		{Text: "The API servers run, but nodes do not reach them at {host}. Start the load balancer there, or look for a firewall before it"},
-		{On: fault.Server, Text: "Is it a virtual IP of Talos? See whether one of the servers has it", Command: talosctl + "get addresses"},
-		{On: fault.Kubectl, Text: "Until then, use one of the API servers itself", Command: "kubectl --server=https://{peer}:6443 get nodes"},
+		{Text: "The API servers run, but nodes do not reach them at {host}. Start the load balancer there, or look for a firewall in front of it"},
+		{On: fault.Server, Text: "If the address is a virtual IP of Talos, see whether a server has it", Command: talosctl + "get addresses"},
+		{On: fault.Kubectl, Text: "Until the address works, use an API server directly", Command: "kubectl --server=https://{peer}:6443 get nodes"},
 	},
 	{fault.APIServer, fault.Unresolved}: {
-		{On: fault.FaultyNode, Text: "See which name servers it asks", Command: talosctl + "get resolvers"},
-		{On: fault.FaultyNode, Text: "Add {host} to those name servers again. Until then, add it to machine.network.extraHostEntries", Command: talosEdit},
+		{On: fault.FaultyNode, Text: "See which name servers the node asks", Command: talosctl + "get resolvers"},
+		{On: fault.FaultyNode, Text: "Add {host} to the name servers again. Until then, add it to machine.network.extraHostEntries", Command: talosEdit},
 	},
 	{fault.Certificates, ""}: {
 		{On: fault.FaultyNode, Text: "Talos renews the certificates of the control plane itself. See why it has not", Command: talosctl + "logs controller-runtime --tail 50"},
-		{On: fault.FaultyNode, Text: "Is it a certificate of the kubelet? Restart that", Command: "{restart kubelet}"},
+		{On: fault.FaultyNode, Text: "If the certificate is the kubelet's, restart the kubelet", Command: "{restart kubelet}"},
 	},
 	{fault.Certificates, fault.KubeletClient}: {
 		{On: fault.FaultyNode, Text: "Restart the kubelet, which requests a new certificate", Command: "{restart kubelet}"},
-		{On: fault.FaultyNode, Text: "It gets none? Read why", Command: "{log kubelet}"},
+		{On: fault.FaultyNode, Text: "If the kubelet gets no certificate, read its log", Command: "{log kubelet}"},
 	},
 	{fault.Certificates, fault.Authority}: {
 		{
@@ -45,19 +45,19 @@ var talosProcedures = procedures{
 	},
 
 	{fault.Etcd, ""}: {
-		{On: fault.FaultyNode, Text: "Read its log", Command: "{log etcd}"},
+		{On: fault.FaultyNode, Text: "Read the log of etcd", Command: "{log etcd}"},
 		talosEtcdStatus,
 	},
 	{fault.Etcd, fault.Hangs}:       talosRestartEtcd,
 	{fault.LostQuorum, fault.Hangs}: talosRestartEtcd,
 	{fault.Etcd, fault.QuotaUsed}: {
-		{On: fault.EachEtcdNode, Text: "Make the database smaller. The member stops for a moment", Command: "talosctl -n ADDRESS etcd defrag"},
+		{On: fault.EachEtcdNode, Text: "Make the etcd database smaller. The member stops for a moment", Command: "talosctl -n ADDRESS etcd defrag"},
 		{
 			On:      fault.OneFaultyNode,
-			Text:    "See its size. Still at the quota? Raise quota-backend-bytes in cluster.etcd.extraArgs, then drain and reboot one server after the other",
+			Text:    "See the size of the database. If it is still at the quota, raise quota-backend-bytes in cluster.etcd.extraArgs, then drain and reboot one server after the other",
 			Command: talosctl + "etcd status",
 		},
-		{On: fault.OneFaultyNode, Text: "Allow writes again", Command: talosctl + "etcd alarm disarm"},
+		{On: fault.OneFaultyNode, Text: "Allow writes to etcd again", Command: talosctl + "etcd alarm disarm"},
 	},
 	{fault.EtcdDisk, ""}: {
 		fault.EtcdDiskKind.Steps[0],
@@ -71,18 +71,18 @@ var talosProcedures = procedures{
 		fault.EtcdLearnerKind.Steps[1],
 	},
 	{fault.EtcdQuorum, ""}: {
-		{On: fault.FaultyNode, Text: "See which members it does not reach", Command: "{log etcd}"},
+		{On: fault.FaultyNode, Text: "See which members etcd does not reach", Command: "{log etcd}"},
 		{On: fault.EachEtcdNode, Text: "See whether the member runs", Command: "talosctl -n ADDRESS service etcd"},
-		{On: fault.FaultyNode, Text: "All run? Then look for a firewall on TCP 2380 between them", Command: "{firewall}"},
+		{On: fault.FaultyNode, Text: "If all members run, look for a firewall on TCP 2380 between them", Command: "{firewall}"},
 	},
 	{fault.Elections, ""}: {
 		{On: fault.EachEtcdNode, Text: "Look for warnings about a slow disk or lost connections", Command: "talosctl -n ADDRESS logs etcd --tail 100"},
-		{On: fault.EachEtcdNode, Text: "Is it the disk? See what else writes to it", Command: "talosctl -n ADDRESS cgroups --preset io"},
+		{On: fault.EachEtcdNode, Text: "If the disk is slow, see what else writes to it", Command: "talosctl -n ADDRESS cgroups --preset io"},
 	},
 	{fault.KubeletAccess, ""}: {
 		{On: fault.FaultyNode, Text: "See whether the firewall allows TCP 10250 from the servers", Command: "{firewall}"},
 		{On: fault.FaultyNode, Text: "See at which address the kubelet listens", Command: talosctl + "netstat --listening --tcp | grep 10250"},
-		{On: fault.Kubectl, Text: "The TLS handshake fails? See whether its certificate waits for approval", Command: "kubectl get csr"},
+		{On: fault.Kubectl, Text: "If the TLS handshake fails, see whether the kubelet's certificate waits for approval", Command: "kubectl get csr"},
 	},
 
 	{fault.CRI, fault.CgroupDriver}: {
@@ -95,31 +95,31 @@ var talosProcedures = procedures{
 	},
 	{fault.CRI, fault.NoPodImage}: {
 		{On: fault.FaultyNode, Text: "The image that every pod needs is gone, perhaps because the disk was full. Pull it", Command: "{pull image}"},
-		{On: fault.FaultyNode, Text: "No registry answers? Add one that has the image to machine.registries.mirrors", Command: talosEdit},
+		{On: fault.FaultyNode, Text: "If no registry answers, add one that has the image to machine.registries.mirrors", Command: talosEdit},
 	},
 	{fault.Docker, ""}:                withoutDocker,
 	{fault.Docker, fault.Unexplained}: withoutDocker,
 	{fault.PodStart, fault.NoPodAddresses}: {
-		{On: fault.FaultyNode, Text: "See which addresses the network plugin has reserved", Command: talosctl + "list -r /var/lib/cni/networks"},
+		{On: fault.FaultyNode, Text: "See which addresses the CNI plugin has reserved", Command: talosctl + "list -r /var/lib/cni/networks"},
 		{
 			On:      fault.Kubectl,
-			Text:    "Compare them with the pods. Delete the files of unused addresses in a debug pod, below /host",
+			Text:    "Compare the reserved addresses with the pods. Delete the files of unused addresses in a debug pod, below /host",
 			Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}",
 		},
-		{Text: "There are no such files? Add addresses to the subnet or pool of the network plugin, or lower maxPods of the kubelet"},
+		{Text: "If all reserved addresses are in use, add addresses to the subnet or pool of the CNI plugin, or lower maxPods of the kubelet"},
 	},
 	{fault.Clock, ""}: {
-		{On: fault.FaultyNode, Text: "Compare its time with that of its time server", Command: talosctl + "time"},
-		{On: fault.FaultyNode, Text: "That does not answer? Let the node reach it on UDP 123, or set another one in machine.time.servers", Command: talosEdit},
+		{On: fault.FaultyNode, Text: "Compare the node's time with that of its time server", Command: talosctl + "time"},
+		{On: fault.FaultyNode, Text: "If the time server does not answer, let the node reach it on UDP 123, or set another one in machine.time.servers", Command: talosEdit},
 	},
 	{fault.Device, ""}: {
 		fault.DeviceKind.Steps[0],
 		{On: fault.FaultyNode, Text: "See which disk {subject} is, and test or replace it", Command: talosctl + "get disks"},
 	},
 	{fault.Disk, fault.NetworkFiles}: {
-		{On: fault.FaultyNode, Text: "See which server it is", Command: talosctl + "read /proc/mounts | grep -E ' (nfs|cifs|smb|ceph|fuse)'"},
-		{Text: "Start that server, or repair the network to it. Then what waits for its files continues by itself"},
-		{Text: "It will not come back? Delete the pods that use it. If they do not end, drain and reboot {node}"},
+		{On: fault.FaultyNode, Text: "Find the server of the file system", Command: talosctl + "read /proc/mounts | grep -E ' (nfs|cifs|smb|ceph|fuse)'"},
+		{Text: "Start the file server, or repair the network to it. Programs that wait for it then continue"},
+		{Text: "If the file server is gone for good, delete the pods that use it. If they do not end, drain and reboot {node}"},
 	},
 	{fault.FullDisk, ""}:             talosFreeSpace,
 	{fault.FullDisk, fault.EtcdData}: talosFreeSpace,
@@ -129,13 +129,13 @@ var talosProcedures = procedures{
 			Text:    "There is space, but there are too many files. See which directories have them",
 			Command: talosctl + "list -r {subject} | cut -d/ -f1-4 | uniq -c | sort -n | tail",
 		},
-		{Text: "Delete the pod that has written them, or clean up its volume"},
+		{Text: "Delete the pod that has written the files, or clean up its volume"},
 	},
 	{fault.Kernel, ""}: {
 		fault.KernelKind.Steps[0],
 		{
 			On:      fault.FaultyNode,
-			Text:    "See which processes hang now. If it is a network file system, repair its server; if it is a disk, replace it",
+			Text:    "See which processes hang now. If they wait for a network file system, repair its server; if for a disk, replace it",
 			Command: talosctl + "processes | grep -w D",
 		},
 	},
@@ -145,7 +145,7 @@ var talosProcedures = procedures{
 	},
 	{fault.Silent, ""}: {
 		{Text: "Look at {node} from outside: its power, its hypervisor or cloud. The dashboard on its console shows its network"},
-		{On: fault.FaultyNode, Text: "It answers again? See what has happened since its boot", Command: "{kernel log} | tail -50"},
+		{On: fault.FaultyNode, Text: "If the node answers again, see what has happened since its boot", Command: "{kernel log} | tail -50"},
 	},
 	{fault.System, ""}: {
 		{On: fault.FaultyNode, Text: "See what is short, and what uses it", Command: talosctl + "cgroups --preset psi"},
@@ -162,23 +162,23 @@ var talosProcedures = procedures{
 	},
 	{fault.Link, fault.TableFull}: {
 		{On: fault.FaultyNode, Text: "See the limit of the connection tracking table", Command: talosctl + "read /proc/sys/net/netfilter/nf_conntrack_max"},
-		{On: fault.FaultyNode, Text: "Set net.netfilter.nf_conntrack_max in machine.sysctls to twice that", Command: talosEdit},
+		{On: fault.FaultyNode, Text: "Set net.netfilter.nf_conntrack_max in machine.sysctls to twice its present value", Command: talosEdit},
 	},
 	{fault.MTU, ""}: {
 		{
 			On:      fault.FaultyNode,
-			Text:    "See the MTU of its network devices, and compare them with another node and the switches",
+			Text:    "See the MTU of the node's network devices, and compare them with another node and the switches",
 			Command: talosctl + "get links -o yaml | grep -E ' (id|mtu):'",
 		},
-		{Text: "Lower the MTU that is too large in the machine configuration; for the pod network, in the network plugin"},
+		{Text: "Lower the MTU that is too large in the machine configuration; for the pod network, in the CNI plugin"},
 	},
 	{fault.Registry, ""}: {
 		{On: fault.FaultyNode, Text: "See what the runtime gets from {subject}", Command: "{log runtime}"},
-		{Text: "Repair the registry, or the proxy or firewall before it. It works? Check its pull limit, and the credentials and mirrors in machine.registries"},
+		{Text: "Repair the registry, or the proxy or firewall in front of it. If it works, check its pull limit, and the credentials and mirrors in machine.registries"},
 	},
 	{fault.Resolver, ""}: {
-		{On: fault.FaultyNode, Text: "See which servers it asks", Command: talosctl + "get resolvers"},
-		{On: fault.FaultyNode, Text: "Repair them and the network to them, or set others in machine.network.nameservers", Command: talosEdit},
+		{On: fault.FaultyNode, Text: "See which name servers the node asks", Command: talosctl + "get resolvers"},
+		{On: fault.FaultyNode, Text: "Repair the name servers and the network to them, or set others in machine.network.nameservers", Command: talosEdit},
 	},
 }
 
@@ -190,7 +190,7 @@ var talosEtcdStatus = fault.Step{
 }
 
 var talosRestartEtcd = []fault.Step{
-	{On: fault.FaultyNode, Text: "Restart this member only", Command: "{restart etcd}"},
+	{On: fault.FaultyNode, Text: "Restart only this etcd member", Command: "{restart etcd}"},
 	talosEtcdStatus,
 }
 

@@ -15,7 +15,7 @@ const ignorePatch = `-p '{"webhooks":[{"name":"'WEBHOOK'","failurePolicy":"Ignor
 
 var ignoreWebhook = Step{
 	On:      Kubectl,
-	Text:    "Is it urgent, and safe to do without {subject}? Set its failurePolicy to Ignore until it works",
+	Text:    "If you cannot wait, and can safely do without {subject}, set its failurePolicy to Ignore until it works",
 	Command: "kubectl patch CONFIGURATION " + ignorePatch,
 }
 
@@ -38,7 +38,7 @@ var AdmissionKind = &Kind{
 	Forms: map[Form]Variant{
 		Misconfigured: {Steps: []Step{
 			{On: Kubectl, Text: "See the configuration of the webhook", Command: "kubectl get CONFIGURATION -o yaml"},
-			{Text: "Correct the caBundle or Service of {subject}, or renew its certificate. Its program was removed? Delete the configuration"},
+			{Text: "Correct the caBundle or Service of {subject}, or renew its certificate. If the webhook was uninstalled, delete its configuration"},
 			ignoreWebhook,
 		}},
 	},

@@ -17,20 +17,20 @@ var AgentKind = &Kind{
 	StarvedOf: Resources,
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Start it", Command: "systemctl restart grapevine"},
-		{On: FaultyNode, Text: "It stops again? Read why", Command: "journalctl --no-pager -u grapevine -n 50"},
-		{Text: "You cannot log in? Then the whole node hangs. Look at {node} from outside: its console, its hypervisor or cloud"},
+		{On: FaultyNode, Text: "Start the Grapevine agent", Command: "systemctl restart grapevine"},
+		{On: FaultyNode, Text: "If the agent stops again, read its log", Command: "journalctl --no-pager -u grapevine -n 50"},
+		{Text: "If you cannot log in, the whole node hangs. Look at {node} from outside: its console, its hypervisor or cloud"},
 	},
 	Forms: map[Form]Variant{
 		InPod: {Steps: []Step{
-			{On: Kubectl, Text: "See the state of its pod", Command: "kubectl get pods -A -o wide -l app.kubernetes.io/name=grapevine --field-selector spec.nodeName={node}"},
+			{On: Kubectl, Text: "See the state of the agent's pod", Command: "kubectl get pods -A -o wide -l app.kubernetes.io/name=grapevine --field-selector spec.nodeName={node}"},
 			{
 				On:      Kubectl,
-				Text:    "Replace it",
+				Text:    "Replace the agent's pod",
 				Command: "kubectl delete pod -A --wait=false -l app.kubernetes.io/name=grapevine --field-selector spec.nodeName={node}",
 			},
-			{Text: "No new pod starts? Then the whole node may hang. Look at {node} from outside: its console, its hypervisor or cloud"},
-			{Text: "Is the pod named grapevine-{node}? Then it is a static pod. To replace it, remove its manifest, and restore it when the pod has ended"},
+			{Text: "If no new pod starts, the whole node may hang. Look at {node} from outside: its console, its hypervisor or cloud"},
+			{Text: "If the pod is named grapevine-{node}, it is a static pod. To replace it, remove its manifest, and restore it when the pod has ended"},
 		}},
 	},
 }

@@ -21,13 +21,13 @@ var AggregatedAPIKind = &Kind{
 	ChangedBy:   []Thing{APIServerSetup, Credentials},
 	Placeholder: "APISERVICE",
 	Steps: []Step{
-		{On: Kubectl, Text: "See which Service is behind it", Command: "kubectl get apiservice {subject}"},
-		{Text: "Repair the pods of that Service. They are ready? Let the control plane reach their port"},
+		{On: Kubectl, Text: "See which Service is behind the API", Command: "kubectl get apiservice {subject}"},
+		{Text: "Repair the pods of the API's Service. If they are ready, let the control plane reach their port"},
 	},
 	Forms: map[Form]Variant{
 		NoService: {Steps: []Step{
 			{Text: "Install the program that serves {subject} again, with its Service"},
-			{On: Kubectl, Text: "It was removed on purpose? Remove its API, too", Command: "kubectl delete apiservice {subject}"},
+			{On: Kubectl, Text: "If the program was removed on purpose, remove its API, too", Command: "kubectl delete apiservice {subject}"},
 		}},
 	},
 }

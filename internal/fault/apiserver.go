@@ -33,28 +33,28 @@ var APIServerKind = &Kind{
 	Placeholder: "ADDRESS:6443",
 	Logs:        []Log{{Program: distro.APIServer}},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Ask it which of its checks fails", Command: "curl -m 10 -skG -d verbose https://{subject}/readyz"},
-		{On: Server, Text: "Read its log", Command: "{log kube-apiserver}"},
+		{On: FaultyNode, Text: "Ask the API server which of its checks fails", Command: "curl -m 10 -skG -d verbose https://{subject}/readyz"},
+		{On: Server, Text: "Read the log of the API server", Command: "{log kube-apiserver}"},
 	},
 	Forms: map[Form]Variant{
 		NotRunning: {Steps: startComponent("kube-apiserver")},
 		Proxy: {Steps: []Step{
-			{On: FaultyNode, Text: "Restart what runs the proxy on this node", Command: "{restart API proxy}"},
-			{On: FaultyNode, Text: "It stops again? Read why", Command: "{log kubelet}"},
+			{On: FaultyNode, Text: "Restart what runs the API proxy on this node", Command: "{restart API proxy}"},
+			{On: FaultyNode, Text: "If the proxy stops again, read the log of the kubelet", Command: "{log kubelet}"},
 		}},
 		Balancer: {
 			Title: "The address of the API servers does not lead to them",
 			Steps: []Step{
 				{On: FaultyNode, Text: "The API servers run, but nodes do not reach them at this address. See which machine has it", Command: "getent ahosts {host}"},
-				{Text: "Start the load balancer on that machine, such as HAProxy or keepalived. It runs? Look for a firewall before it"},
-				{On: Kubectl, Text: "Until then, use one of the API servers itself", Command: "kubectl --server=https://{peer}:6443 get nodes"},
+				{Text: "Start the load balancer at {host}, such as HAProxy or keepalived. If it runs, look for a firewall in front of it"},
+				{On: Kubectl, Text: "Until the address works, use an API server directly", Command: "kubectl --server=https://{peer}:6443 get nodes"},
 			},
 		},
 		Unresolved: {
 			Title: "The name of the API servers does not resolve",
 			Steps: []Step{
-				{On: FaultyNode, Text: "See which name servers it asks, and which names it knows itself", Command: "{read} /etc/resolv.conf; {read} /etc/hosts"},
-				{Text: "Add {host} to those name servers again. Until then, add it to /etc/hosts on each node"},
+				{On: FaultyNode, Text: "See which name servers the node asks, and its /etc/hosts", Command: "{read} /etc/resolv.conf; {read} /etc/hosts"},
+				{Text: "Add {host} to the name servers again. Until then, add it to /etc/hosts on each node"},
 			},
 		},
 		ShutsDown: {Steps: awaitComponent("kube-apiserver")},

@@ -14,6 +14,6 @@ var ClockKind = &Kind{
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See whether a time service runs and is synchronized. If there is none, install one", Command: "timedatectl"},
-		{On: FaultyNode, Text: "It runs? See its servers, and set the clock at once", Command: "chronyc sources; chronyc makestep"},
+		{On: FaultyNode, Text: "If chrony runs, list its servers and set the clock at once", Command: "chronyc sources; chronyc makestep"},
 	},
 }

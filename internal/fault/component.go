@@ -16,11 +16,11 @@ const (
 const Unexplained Form = "unexplained"
 
 // lookBeforeRestart returns the steps for Unexplained. A restart adds load, and rarely makes a slow program fast.
-func lookBeforeRestart(showLog, restart string) Variant {
+func lookBeforeRestart(name, showLog, restart string) Variant {
 	return Variant{Steps: []Step{
 		{On: FaultyNode, Text: "See whether the node is short of CPU or memory, or waits for a disk", Command: "{load}"},
-		{On: FaultyNode, Text: "See what it logs", Command: showLog, Unless: LogIsRead},
-		{On: FaultyNode, Text: "Only if that explains nothing and the problem lasts, restart it", Command: restart},
+		{On: FaultyNode, Text: "See what " + name + " logs", Command: showLog, Unless: LogIsRead},
+		{On: FaultyNode, Text: "Only if you find no reason and the problem lasts, restart " + name, Command: restart},
 	}}
 }
 
@@ -42,21 +42,21 @@ func correctServer(name string) []Step {
 // startComponent begins with the start, because until then the kubelet may wait, and there is no new log.
 func startComponent(name string) []Step {
 	return []Step{
-		{On: Server, Text: "Start it", Command: "{start " + name + "}"},
-		{On: Server, Text: "Still down? Read why, repair that, and start it again", Command: "{log " + name + "}"},
-		{On: Server, Text: "No log? See whether its file is there", Command: "{manifests}", Unless: LogIsRead},
-		{On: Server, Text: "It is not? Get the settings of the cluster as the runbook says, and write it again", Command: "{new manifest " + name + "}", Unless: LogIsRead},
+		{On: Server, Text: "Start " + name, Command: "{start " + name + "}"},
+		{On: Server, Text: "If " + name + " stays down, read its log, repair the error, and start it again", Command: "{log " + name + "}"},
+		{On: Server, Text: "If " + name + " has no log, see whether its manifest exists", Command: "{manifests}", Unless: LogIsRead},
+		{On: Server, Text: "If the manifest is missing, get the cluster's settings as the runbook says, and write it again", Command: "{new manifest " + name + "}", Unless: LogIsRead},
 	}
 }
 
 func awaitComponent(name string) []Step {
-	wait := Step{Text: "Wait a minute: it may be restarting"}
+	wait := Step{Text: "Wait a minute: " + name + " may be restarting"}
 	return append([]Step{wait}, startComponent(name)...)
 }
 
 func restartComponent(name string) []Step {
 	return []Step{
-		{On: Server, Text: "Restart it", Command: "{restart " + name + "}"},
-		{On: Server, Text: "It hangs again? Read why", Command: "{log " + name + "}"},
+		{On: Server, Text: "Restart " + name, Command: "{restart " + name + "}"},
+		{On: Server, Text: "If " + name + " hangs again, read its log", Command: "{log " + name + "}"},
 	}
 }

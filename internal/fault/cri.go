@@ -32,20 +32,20 @@ var CRIKind = &Kind{
 		{Program: distro.Runtime},
 	},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Restart it", Command: "{restart runtime}"},
-		{On: FaultyNode, Text: "It stops or hangs again? Read why", Command: "{log runtime}"},
+		{On: FaultyNode, Text: "Restart the container runtime", Command: "{restart runtime}"},
+		{On: FaultyNode, Text: "If the runtime stops or hangs again, read its log", Command: "{log runtime}"},
 	},
 	Forms: map[Form]Variant{
-		Unexplained: lookBeforeRestart("{log runtime}", "{restart runtime}"),
+		Unexplained: lookBeforeRestart("the container runtime", "{log runtime}", "{restart runtime}"),
 		CgroupDriver: {Steps: []Step{
 			{On: FaultyNode, Text: "Compare the cgroup drivers of kubelet and runtime", Command: "{cgroup drivers}"},
-			{On: FaultyNode, Text: "Undo the setting that was changed, and restart the runtime", Command: "{restart runtime}"},
-			{On: FaultyNode, Text: "Was it that of the kubelet? Restart it, too", Command: "{restart kubelet}"},
+			{On: FaultyNode, Text: "Undo the change of the cgroup driver, and restart the runtime", Command: "{restart runtime}"},
+			{On: FaultyNode, Text: "If you have changed the kubelet's driver, restart the kubelet, too", Command: "{restart kubelet}"},
 		}},
 		NoPodImage: {Steps: []Step{
 			{On: FaultyNode, Text: "The image that every pod needs is gone, perhaps because the disk was full. Pull it", Command: "{pull image}"},
-			{On: OtherNode, Text: "No registry answers? Save the image of another node", Command: "{export image}"},
-			{On: FaultyNode, Text: "Copy this file to {node}, and load it", Command: "{import image}"},
+			{On: OtherNode, Text: "If no registry answers, save the image to a file", Command: "{export image}"},
+			{On: FaultyNode, Text: "Copy the saved image to {node}, and load it", Command: "{import image}"},
 		}},
 	},
 }

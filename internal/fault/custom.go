@@ -12,7 +12,7 @@ var CustomKind = &Kind{
 	Each:      true,
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Run it once", Command: "grapevine check custom --config.file=FILE", Unless: AgentInPod},
+		{On: FaultyNode, Text: "Run the custom check once", Command: "grapevine check custom --config.file=FILE", Unless: AgentInPod},
 		{Text: "Repair what the check {subject} tests on {node}, or correct the check in the configuration of the agents", If: AgentInPod},
 	},
 }

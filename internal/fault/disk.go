@@ -21,7 +21,7 @@ var DiskKind = &Kind{
 	Conditions: []ConditionRule{{Condition: StorageReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look for errors of the disk", Command: "{kernel log} | grep -iE 'i/o error|medium error|remounting' | tail"},
-		{On: FaultyNode, Text: "None? See what writes to the disk, and stop it", Command: "{disk writers}"},
+		{On: FaultyNode, Text: "If the disk has no errors, see what writes to it, and stop that", Command: "{disk writers}"},
 	},
 	Forms: map[Form]Variant{
 		NetworkFiles: {
@@ -30,14 +30,14 @@ var DiskKind = &Kind{
 			Steps: []Step{
 				{
 					On:      FaultyNode,
-					Text:    "See which server it is. The source of a FUSE file system may be a program on the node instead",
+					Text:    "Find the server of the file system. The source of a FUSE file system may be a program on the node instead",
 					Command: "findmnt -lo SOURCE,FSTYPE,TARGET | grep -E ' (nfs|cifs|smb|ceph|fuse)'",
 				},
-				{On: FaultyNode, Text: "See whether the server answers: on port 2049 for NFS, 445 for SMB", Command: "nc -vz -w 3 ADDRESS 2049"},
-				{Text: "It does not? Start it, or repair the network to it. Then what waits for its files continues by itself"},
+				{On: FaultyNode, Text: "See whether the file server answers: on port 2049 for NFS, 445 for SMB", Command: "nc -vz -w 3 ADDRESS 2049"},
+				{Text: "If the file server does not answer, start it, or repair the network to it. Programs that wait for it then continue"},
 				{
 					On:      FaultyNode,
-					Text:    "It will not come back, or the handle is stale? As the last resort, unmount it. Programs that use its files fail then",
+					Text:    "If the server is gone for good, or the handle is stale, unmount the file system as a last resort. Programs that use it then fail",
 					Command: "umount -l MOUNTPOINT",
 				},
 			},

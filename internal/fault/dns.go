@@ -28,9 +28,9 @@ var DNSKind = &Kind{
 	Placeholder: "ADDRESS:53",
 	Logs:        []Log{{PodsOf: DNS}},
 	Steps: []Step{
-		{On: Kubectl, Text: "See whether its pods run", Command: addon.ListDNSPods},
-		{On: Kubectl, Text: "They run? See what they log", Command: addon.ShowDNSLogs},
-		{On: FaultyNode, Text: "Ask it", Command: "dig @{host} kubernetes.default.svc.cluster.local +time=2 +tries=1"},
+		{On: Kubectl, Text: "See whether the DNS pods run", Command: addon.ListDNSPods},
+		{On: Kubectl, Text: "If the DNS pods run, read their logs", Command: addon.ShowDNSLogs},
+		{On: FaultyNode, Text: "Query cluster DNS", Command: "dig @{host} kubernetes.default.svc.cluster.local +time=2 +tries=1"},
 	},
 	Forms: map[Form]Variant{
 		Firewall:     firewallVariant,
@@ -40,9 +40,9 @@ var DNSKind = &Kind{
 			{On: Kubectl, Text: "Make the Service select the pods of cluster DNS", Command: addon.SelectDNSPods},
 		}},
 		NoEndpoints: {Steps: []Step{
-			{On: Kubectl, Text: "See whether there are pods", Command: addon.ListDNSPods},
-			{On: Kubectl, Text: "0/0? Start two", Command: addon.StartDNSPods},
-			{On: Kubectl, Text: "They crash? Read why", Command: addon.ShowDNSLogs},
+			{On: Kubectl, Text: "See whether there are DNS pods", Command: addon.ListDNSPods},
+			{On: Kubectl, Text: "If the DNS Deployment shows 0/0, start two pods", Command: addon.StartDNSPods},
+			{On: Kubectl, Text: "If the DNS pods crash, read their logs", Command: addon.ShowDNSLogs},
 		}},
 	},
 }

@@ -16,9 +16,9 @@ var DockerKind = &Kind{
 	Conditions: []ConditionRule{{Condition: ContainerRuntimeReady}},
 	Logs:       []Log{{Unit: "docker"}},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Restart it", Command: "systemctl restart docker"},
-		{On: FaultyNode, Text: "It stops or hangs again? Read why", Command: "journalctl --no-pager -u docker -n 30", Unless: LogIsRead},
+		{On: FaultyNode, Text: "Restart Docker", Command: "systemctl restart docker"},
+		{On: FaultyNode, Text: "If Docker stops or hangs again, read its log", Command: "journalctl --no-pager -u docker -n 30", Unless: LogIsRead},
 	},
-	Forms: map[Form]Variant{Unexplained: lookBeforeRestart("journalctl --no-pager -u docker -n 30", "systemctl restart docker")},
+	Forms: map[Form]Variant{Unexplained: lookBeforeRestart("Docker", "journalctl --no-pager -u docker -n 30", "systemctl restart docker")},
 	Avoid: "Without live-restore the restart ends its containers.",
 }

@@ -25,19 +25,19 @@ var EtcdKind = &Kind{
 	ChangedBy: []Thing{EtcdSetup, Addresses, InstallerFiles, OtherManifests, Credentials},
 	Logs:      []Log{{Program: distro.Etcd}},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Read its log", Command: "{log etcd}"},
-		{On: FaultyNode, Text: "See whether the members are healthy", Command: "{etcdctl} endpoint health --cluster", Unless: OnlyEtcdMember},
+		{On: FaultyNode, Text: "Read the log of etcd", Command: "{log etcd}"},
+		{On: FaultyNode, Text: "See whether the etcd members are healthy", Command: "{etcdctl} endpoint health --cluster", Unless: OnlyEtcdMember},
 	},
 	Forms: map[Form]Variant{
 		NotRunning: {Steps: startEtcd},
 		Hangs:      {Steps: restartEtcd},
 		Defragments: {Steps: []Step{
-			{Text: "Wait a minute: it is being defragmented. Do not restart it"},
+			{Text: "Wait a minute: etcd is being defragmented. Do not restart it"},
 		}},
 		QuotaUsed: {Steps: []Step{
-			{On: OneFaultyNode, Text: "Remove old versions of objects", Command: "{etcdctl} compaction $({etcdctl} endpoint status -w fields | awk '/Revision/ {print $3; exit}')"},
-			{On: OneFaultyNode, Text: "Make the database smaller. Each member stops for a moment", Command: "{etcdctl} defrag --cluster --command-timeout=5m"},
-			{On: OneFaultyNode, Text: "Allow writes again", Command: "{etcdctl} alarm disarm"},
+			{On: OneFaultyNode, Text: "Remove old versions of objects from etcd", Command: "{etcdctl} compaction $({etcdctl} endpoint status -w fields | awk '/Revision/ {print $3; exit}')"},
+			{On: OneFaultyNode, Text: "Make the etcd database smaller. Each member stops for a moment", Command: "{etcdctl} defrag --cluster --command-timeout=5m"},
+			{On: OneFaultyNode, Text: "Allow writes to etcd again", Command: "{etcdctl} alarm disarm"},
 		}},
 	},
 	Avoid:   "Do not restart a member that still answers: etcd needs more than half of them.",
@@ -47,13 +47,13 @@ var EtcdKind = &Kind{
 const keepEtcdData = "Do not delete the data of etcd: it has no other member."
 
 var startEtcd = []Step{
-	{On: FaultyNode, Text: "Start it", Command: "{start etcd}"},
-	{On: FaultyNode, Text: "Still down? Read why, repair that, and start it again", Command: "{log etcd}"},
-	{On: FaultyNode, Text: "No log? See whether etcd.yaml is there", Command: "{etcd manifest}", Unless: LogIsRead},
+	{On: FaultyNode, Text: "Start etcd", Command: "{start etcd}"},
+	{On: FaultyNode, Text: "If etcd stays down, read its log, repair the error, and start it again", Command: "{log etcd}"},
+	{On: FaultyNode, Text: "If etcd has no log, see whether etcd.yaml exists", Command: "{etcd manifest}", Unless: LogIsRead},
 }
 
 var restartEtcd = []Step{
-	{On: FaultyNode, Text: "Restart this member only", Command: "{restart etcd}"},
-	{On: FaultyNode, Text: "It hangs again? Read why", Command: "{log etcd}"},
-	{On: FaultyNode, Text: "Wait until it has started. Then see whether the members are healthy", Command: "{etcdctl} endpoint health --cluster", Unless: OnlyEtcdMember},
+	{On: FaultyNode, Text: "Restart only this etcd member", Command: "{restart etcd}"},
+	{On: FaultyNode, Text: "If etcd hangs again, read its log", Command: "{log etcd}"},
+	{On: FaultyNode, Text: "Wait until etcd has started. Then see whether the members are healthy", Command: "{etcdctl} endpoint health --cluster", Unless: OnlyEtcdMember},
 }

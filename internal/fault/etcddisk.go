@@ -16,8 +16,8 @@ var EtcdDiskKind = &Kind{
 	Conditions: []ConditionRule{{Condition: StorageReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what else writes to the disk, and stop it. If nothing does, the disk is failing, or too slow for etcd", Command: "{disk writers}"},
-		{On: FaultyNode, Text: "Is the etcd leader there? Find the ID of another member", Command: "{etcdctl} endpoint status --cluster -w table", Unless: OnlyEtcdMember},
-		{On: FaultyNode, Text: "Make that member the leader", Command: "{etcdctl} move-leader ID", Unless: OnlyEtcdMember},
+		{On: FaultyNode, Text: "If this node has the etcd leader, find the ID of another member", Command: "{etcdctl} endpoint status --cluster -w table", Unless: OnlyEtcdMember},
+		{On: FaultyNode, Text: "Make the other member the etcd leader", Command: "{etcdctl} move-leader ID", Unless: OnlyEtcdMember},
 	},
 	Avoid:   "Do not restart another etcd member now: etcd needs more than half of them.",
 	AvoidIf: map[Situation]string{OnlyEtcdMember: keepEtcdData},

@@ -16,7 +16,7 @@ var EtcdLearnerKind = &Kind{
 	Reasons:   []Form{NotPromoted},
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: OneFaultyNode, Text: "Promote the learner", Command: "{etcdctl} member promote MEMBER"},
+		{On: OneFaultyNode, Text: "Promote the etcd learner", Command: "{etcdctl} member promote MEMBER"},
 		{Text: "A learner can only be promoted when it is in sync with the leader. If it stays behind, check its disk and its connection to the other members"},
 	},
 	Avoid: "Do not stop another member: a learner does not count for the quorum.",

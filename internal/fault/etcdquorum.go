@@ -13,9 +13,9 @@ var EtcdQuorumKind = &Kind{
 	Uses:      []Use{{Fault: Etcd, AnyNode: true}},
 	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
 	Steps: []Step{
-		{On: FaultyNode, Text: "See which members it knows", Command: "{etcdctl} member list -w table"},
+		{On: FaultyNode, Text: "See which members etcd knows", Command: "{etcdctl} member list -w table"},
 		{Text: "Read the log of each member that does not answer", Command: "{log etcd}"},
-		{On: FaultyNode, Text: "All answer? Then look for a firewall on TCP 2380 between them", Command: "{firewall} | grep -iE 'drop|reject|2380'"},
+		{On: FaultyNode, Text: "If all members answer, look for a firewall on TCP 2380 between them", Command: "{firewall} | grep -iE 'drop|reject|2380'"},
 	},
 	Avoid: "Do not remove a member: that needs a quorum.",
 }

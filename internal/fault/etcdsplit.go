@@ -16,7 +16,7 @@ var EtcdSplitKind = &Kind{
 	Reasons:   []Form{SeparateCluster},
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Count its objects, and compare that with a member of the other cluster", Command: "{etcdctl} get /registry --prefix --keys-only --limit=1 -w fields"},
+		{On: FaultyNode, Text: "Count the objects in etcd, and compare that with a member of the other cluster", Command: "{etcdctl} get /registry --prefix --keys-only --limit=1 -w fields"},
 		{Text: "Decide which cluster has your data. Take the API servers that use the other one out of service, and out of the load balancer: probably that of {node}"},
 		{Text: "Save a snapshot of both clusters: each may have writes that the other lacks"},
 		{Text: "Reset the nodes of the wrong cluster, remove their old members from the right one, and join them to it"},

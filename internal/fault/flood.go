@@ -21,7 +21,7 @@ var FloodKind = &Kind{
 	Placeholder: "USER",
 	Avoid:       "Do not restart the API server: the client moves on to the next one.",
 	Steps: []Step{
-		{Text: "Stop or scale down the program that runs as {subject}"},
-		{On: Kubectl, Text: "It has to run? Give it a FlowSchema with a small priority level. See the present ones", Command: "kubectl get flowschemas"},
+		{Text: "Stop or scale down the client that authenticates as {subject}"},
+		{On: Kubectl, Text: "If the client has to run, give it a FlowSchema with a low priority level. List the existing FlowSchemas", Command: "kubectl get flowschemas"},
 	},
 }

@@ -21,8 +21,8 @@ var FullDiskKind = &Kind{
 	Placeholder: "MOUNTPOINT",
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which directories are large", Command: "du -xh --max-depth=3 {subject} | sort -h | tail"},
-		{On: FaultyNode, Text: "Is it the journal? Make it smaller", Command: "journalctl --vacuum-size=200M"},
-		{On: FaultyNode, Text: "Is it one log file that a program still writes? Empty it, do not delete it", Command: "truncate -s 0 FILE"},
+		{On: FaultyNode, Text: "If the journal is large, make it smaller", Command: "journalctl --vacuum-size=200M"},
+		{On: FaultyNode, Text: "If a program still writes to a large log file, empty the file. Do not delete it", Command: "truncate -s 0 FILE"},
 	},
 	Forms: map[Form]Variant{
 		EtcdData: {Steps: []Step{
@@ -31,7 +31,7 @@ var FullDiskKind = &Kind{
 				Text:    "Find large files that are not part of the database, such as backups, and move them away",
 				Command: "find {subject} -xdev -type f -size +20M -not -path '*/member/*' -exec ls -lh {} +",
 			},
-			{On: FaultyNode, Text: "Has etcd stopped? Start it", Command: "{start etcd}"},
+			{On: FaultyNode, Text: "If etcd has stopped, start it", Command: "{start etcd}"},
 		}},
 		NoInodes: {Steps: []Step{
 			{On: FaultyNode, Text: "There is space, but there are too many files. See which directories have them", Command: "du -x --inodes --max-depth=3 {subject} | sort -n | tail"},

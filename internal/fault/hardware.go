@@ -27,7 +27,7 @@ var HardwareKind = &Kind{
 	},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what the kernel reports", Command: "{kernel log} | grep -iE 'hardware error|edac|memory failure|nvrm' | tail"},
-		{On: Kubectl, Text: "Move its pods away, then test or replace the part", Command: "kubectl drain {node} --ignore-daemonsets --delete-emptydir-data"},
+		{On: Kubectl, Text: "Drain {node}, then test or replace the failing part", Command: "kubectl drain {node} --ignore-daemonsets --delete-emptydir-data"},
 	},
 	Forms: map[Form]Variant{
 		Contained: {Steps: []Step{

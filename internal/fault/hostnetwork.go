@@ -20,12 +20,12 @@ var HostNetworkKind = &Kind{
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look for errors of the network links", Command: "{links}; {kernel log} | grep -i link | tail"},
-		{On: FaultyNode, Text: "None? Look for a firewall rule that drops packets", Command: "{firewall} | grep -iE 'drop|reject'"},
+		{On: FaultyNode, Text: "If the links have no errors, look for a firewall rule that drops packets", Command: "{firewall} | grep -iE 'drop|reject'"},
 	},
 	Forms: map[Form]Variant{
 		SameAddress: {Steps: []Step{
 			{Text: "Two nodes have the same address: give one of them another. Until then, both are reached only now and then"},
-			{On: FaultyNode, Text: "See where this one has it from: its own configuration, or DHCP", Command: "ip -4 -o address; ip -6 -o address show scope global"},
+			{On: FaultyNode, Text: "See whether this node has its address from its own configuration or from DHCP", Command: "ip -4 -o address; ip -6 -o address show scope global"},
 		}},
 	},
 }

@@ -22,10 +22,10 @@ var KernelKind = &Kind{
 		{Condition: KernelReady, SubjectPrefix: "log"}, // unknown if it cannot be read
 	},
 	Steps: []Step{
-		{On: FaultyNode, Text: "See what they wait for", Command: "{kernel log} | grep -A 20 'blocked for more than' | tail -50"},
+		{On: FaultyNode, Text: "See what the hung processes wait for", Command: "{kernel log} | grep -A 20 'blocked for more than' | tail -50"},
 		{
 			On:      FaultyNode,
-			Text:    "See which processes hang now. If it is a network file system, repair its server; if it is a disk, replace it",
+			Text:    "See which processes hang now. If they wait for a network file system, repair its server; if for a disk, replace it",
 			Command: "ps -eo pid,stat,wchan:30,comm | awk '$2 ~ /^D/'",
 		},
 	},

@@ -16,8 +16,8 @@ var KubeletKind = &Kind{
 	ChangedBy: []Thing{KubeletSetup, InstallerFiles, Credentials},
 	Logs:      []Log{{Program: distro.Kubelet}},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Restart it", Command: "{restart kubelet}"},
-		{On: FaultyNode, Text: "It stops again? Read why", Command: "{log kubelet}"},
+		{On: FaultyNode, Text: "Restart the kubelet", Command: "{restart kubelet}"},
+		{On: FaultyNode, Text: "If the kubelet stops again, read its log", Command: "{log kubelet}"},
 	},
-	Forms: map[Form]Variant{Unexplained: lookBeforeRestart("{log kubelet}", "{restart kubelet}")},
+	Forms: map[Form]Variant{Unexplained: lookBeforeRestart("the kubelet", "{log kubelet}", "{restart kubelet}")},
 }

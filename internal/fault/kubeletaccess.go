@@ -14,6 +14,6 @@ var KubeletAccessKind = &Kind{
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look for a rule that blocks the port of the kubelet, and also in firewalls between the nodes", Command: "iptables-save | grep -E '10250|INPUT'"},
 		{On: FaultyNode, Text: "See at which address the kubelet listens", Command: "ss -ltn sport = :10250"},
-		{On: Kubectl, Text: "The TLS handshake fails? See whether its certificate waits for approval", Command: "kubectl get csr"},
+		{On: Kubectl, Text: "If the TLS handshake fails, see whether the kubelet's certificate waits for approval", Command: "kubectl get csr"},
 	},
 }

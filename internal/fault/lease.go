@@ -29,8 +29,8 @@ var LeaseKind = &Kind{
 	Forms: map[Form]Variant{
 		Deleted: {Steps: []Step{
 			{On: Kubectl, Text: "See whether the API lists {node}, perhaps by another name", Command: "kubectl get nodes -o wide"},
-			{On: FaultyNode, Text: "Not at all? Restart the kubelet: it registers the node again", Command: "{restart kubelet}"},
-			{Text: "By another name? Set node_name of the check kubelet to that"},
+			{On: FaultyNode, Text: "If the node is not listed, restart the kubelet, which registers it again", Command: "{restart kubelet}"},
+			{Text: "If the node is listed by another name, set node_name of the check kubelet to that name"},
 		}},
 	},
 }

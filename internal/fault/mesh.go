@@ -42,7 +42,7 @@ var MeshKind = &Kind{
 		}},
 		OtherKey: {Steps: []Step{
 			{Text: "Give all agents the same key: the file of --mesh.key-file, or with Helm the Secret. Keep the key that most have. Agents read it again by themselves"},
-			{Text: "It is the same? Give them the same --mesh.cluster and, if they use certificates, the same certificate authority"},
+			{Text: "If the key is the same, give all agents the same --mesh.cluster and, if they use certificates, the same certificate authority"},
 		}},
 	},
 }

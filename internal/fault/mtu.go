@@ -15,9 +15,9 @@ var MTUKind = &Kind{
 	Steps: []Step{
 		{
 			On:      OtherNode,
-			Text:    "See which size arrives at {node}",
+			Text:    "See which packet size arrives at {node}",
 			Command: `for s in 1472 1422 1372 1322 1222; do ping -M do -s $s -c 1 -W 1 {address} >/dev/null && echo "MTU $((s+28)) works" && break; done`,
 		},
-		{Text: "Set this MTU on the network device that has a larger one; for the pod network, in the network plugin"},
+		{Text: "Lower the MTU to the one that works: on the network device that has a larger one, or for the pod network in the CNI plugin"},
 	},
 }

@@ -11,18 +11,18 @@ const (
 func (f Form) IsObstacle() bool { return f == Firewall || f == NoForwarding }
 
 var firewallVariant = Variant{Steps: []Step{
-	{On: FaultyNode, Text: "Find the chain and its counters", Command: "nft list ruleset | grep -E '^table|chain|drop|reject' | grep -v 'chain KUBE-'"},
-	{Text: "Delete the rule, or accept the pod network before it. Do that in the program that has set it, such as Docker, ufw or firewalld"},
+	{On: FaultyNode, Text: "Find the firewall chain and its counters", Command: "nft list ruleset | grep -E '^table|chain|drop|reject' | grep -v 'chain KUBE-'"},
+	{Text: "Delete the firewall rule, or accept the pod network before it. Do that in the program that has set it, such as Docker, ufw or firewalld"},
 }}
 
 var noForwardingVariant = Variant{Steps: []Step{
 	{On: FaultyNode, Text: "Find the file that turns the setting off", Command: "grep -rsE 'forward|bridge-nf-call' /etc/sysctl.conf /etc/sysctl.d /usr/lib/sysctl.d"},
-	{Text: "Set it to 1 there, and with sysctl -w"},
+	{Text: "Change the setting to 1 in that file, and with sysctl -w"},
 }}
 
 // Silence alone must not get a node replaced, so this form sets no condition.
 var silentToPodsVariant = Variant{Remote: true, Steps: []Step{
 	{On: FaultyNode, Text: "Look for a firewall rule that drops forwarded packets", Command: "iptables-save -c | grep -E 'DROP|REJECT'"},
-	{On: Kubectl, Text: "None? Look for a policy that applies to the probe pods, also among those of the network plugin", Command: "kubectl get networkpolicies -A"},
-	{On: Kubectl, Text: "None? Delete the pod of the network plugin on {node}", Command: "{network plugin}"},
+	{On: Kubectl, Text: "If no rule drops the packets, look for a network policy that applies to the probe pods, also among those of the CNI plugin", Command: "kubectl get networkpolicies -A"},
+	{On: Kubectl, Text: "If no rule or policy blocks the pods, delete the pod of the CNI plugin on {node}", Command: "{network plugin}"},
 }}

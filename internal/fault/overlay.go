@@ -26,12 +26,12 @@ var OverlayKind = &Kind{
 		{On: FaultyNode, Text: "See whether there is a route to the pods of each other node: through the tunnel, or by way of that node", Command: "{routes}"},
 		{
 			On:      Kubectl,
-			Text:    "One is missing? Delete the pod of the network plugin on this node. It sets the routes again",
+			Text:    "If a route is missing, delete the pod of the CNI plugin on this node. It sets the routes again",
 			Command: "{network plugin}",
 		},
 		{
 			On:      FaultyNode,
-			Text:    "None is missing? See whether packets of the tunnel arrive. If not, look for a firewall",
+			Text:    "If no route is missing, see whether packets of the tunnel arrive. If not, look for a firewall",
 			Command: "timeout --preserve-status 10 tcpdump -ni any -Q in 'udp port 8472 or udp port 4789 or udp port 6081'",
 		},
 	},
@@ -40,20 +40,20 @@ var OverlayKind = &Kind{
 		NoForwarding: noForwardingVariant,
 		SilentToPods: silentToPodsVariant,
 		NoRoute: {Steps: []Step{
-			{On: Kubectl, Text: "Delete the pod of the network plugin on {node}. It sets the routes again", Command: "{network plugin}"},
-			{On: FaultyNode, Text: "See whether they are back", Command: "{routes}"},
+			{On: Kubectl, Text: "Delete the pod of the CNI plugin on {node}. It sets the routes again", Command: "{network plugin}"},
+			{On: FaultyNode, Text: "See whether the routes are back", Command: "{routes}"},
 		}},
 		Blackhole: {Steps: []Step{
 			{On: FaultyNode, Text: "Find the rule or route of the type blackhole or prohibit, and delete it", Command: "ip rule; ip -6 rule; ip route show table all"},
 		}},
 		NoPlugin: {Steps: []Step{
-			{On: FaultyNode, Text: "See whether this directory is empty", Command: "{CNI configuration}"},
+			{On: FaultyNode, Text: "See whether the CNI configuration is missing", Command: "{CNI configuration}"},
 			{
 				On:      Kubectl,
-				Text:    "It is? Delete the pod of the network plugin on {node}. It writes the file again",
+				Text:    "If the configuration is missing, delete the pod of the CNI plugin on {node}. It writes the file again",
 				Command: "{network plugin}",
 			},
-			{On: FaultyNode, Text: "The file is there, and the node still not ready? Restart the container runtime", Command: "{restart runtime}"},
+			{On: FaultyNode, Text: "If the configuration exists and the node is still not ready, restart the container runtime", Command: "{restart runtime}"},
 		}},
 	},
 }

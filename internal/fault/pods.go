@@ -22,18 +22,18 @@ var PodsKind = &Kind{
 	Placeholder: "NAMESPACE/POD",
 	Logs:        []Log{{SubjectPod: true, Forms: []Form{"", Crashes}}},
 	Steps: []Step{
-		{On: Kubectl, Text: "Read why", Command: "kubectl -n {namespace} get events --field-selector involvedObject.name={name}"},
-		{On: Kubectl, Text: "See what it has logged", Command: "kubectl -n {namespace} logs {name} --tail=50", Unless: LogIsRead},
+		{On: Kubectl, Text: "Read the events of the pod", Command: "kubectl -n {namespace} get events --field-selector involvedObject.name={name}"},
+		{On: Kubectl, Text: "Read the log of the pod", Command: "kubectl -n {namespace} logs {name} --tail=50", Unless: LogIsRead},
 	},
 	Forms: map[Form]Variant{
 		NeverRan: {Steps: []Step{
-			{On: Kubectl, Text: "Read why", Command: "kubectl -n {namespace} get events --field-selector involvedObject.name={name}"},
-			{On: FaultyNode, Text: "Is it the image? See what the registry answers", Command: "{pull image}"},
+			{On: Kubectl, Text: "Read the events of the pod", Command: "kubectl -n {namespace} get events --field-selector involvedObject.name={name}"},
+			{On: FaultyNode, Text: "If the image cannot be pulled, see what the registry answers", Command: "{pull image}"},
 		}},
 		Crashes: {Steps: []Step{
-			{On: Kubectl, Text: "Read why", Command: "kubectl -n {namespace} logs {name} --previous --tail=50", Unless: LogIsRead},
-			{On: Kubectl, Text: "Is it the last change of its image? Undo it", Command: "kubectl -n {namespace} rollout undo WORKLOAD"},
-			{Text: "Is it its configuration? Correct the ConfigMap, and delete the pod"},
+			{On: Kubectl, Text: "Read the log of the pod's last run", Command: "kubectl -n {namespace} logs {name} --previous --tail=50", Unless: LogIsRead},
+			{On: Kubectl, Text: "If a new image makes the pod crash, undo the rollout", Command: "kubectl -n {namespace} rollout undo WORKLOAD"},
+			{Text: "If the pod's configuration is wrong, correct the ConfigMap and delete the pod"},
 		}},
 	},
 }

@@ -37,32 +37,32 @@ var PodStartKind = &Kind{
 		{Program: distro.Kubelet, Forms: []Form{PodsIgnored}, Topics: []string{"watch", "status for pod"}},
 	},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Read why the kubelet does not start them", Command: "{log kubelet}"},
-		{On: FaultyNode, Text: "It names the runtime or the network plugin? Read their errors", Command: "{log runtime}"},
+		{On: FaultyNode, Text: "Read why the kubelet does not start the pods", Command: "{log kubelet}"},
+		{On: FaultyNode, Text: "If the kubelet names the runtime or the CNI plugin, read their errors", Command: "{log runtime}"},
 		listWaitingPods,
 	},
 	Forms: map[Form]Variant{
 		PodsIgnored: {Steps: []Step{
 			{On: FaultyNode, Text: "Restart the kubelet, so that it lists its pods again", Command: "{restart kubelet}"},
-			{On: FaultyNode, Text: "The pods still wait? Read why", Command: "{log kubelet}"},
+			{On: FaultyNode, Text: "If the pods still wait, read the log of the kubelet", Command: "{log kubelet}"},
 		}},
 		PodsRefused: {Steps: []Step{
 			{On: Kubectl, Text: "Compare the reason with the resources, devices and labels of {node}", Command: "kubectl describe node {node}"},
-			{On: FaultyNode, Text: "They are sufficient? Restart the kubelet, so that it counts them again", Command: "{restart kubelet}"},
+			{On: FaultyNode, Text: "If the node has enough, restart the kubelet so that it counts its resources again", Command: "{restart kubelet}"},
 		}},
 		NoPodNetwork: {Steps: []Step{
-			{On: FaultyNode, Text: "Compare the configuration and the programs of the network plugin with another node", Command: "{CNI configuration}; {CNI programs}"},
+			{On: FaultyNode, Text: "Compare the configuration and the programs of the CNI plugin with another node", Command: "{CNI configuration}; {CNI programs}"},
 			{
 				On:      Kubectl,
-				Text:    "Something is missing? Delete the pod of the network plugin on {node}. Most plugins then install their files again",
+				Text:    "If a file is missing, delete the pod of the CNI plugin on {node}. Most plugins then install their files again",
 				Command: "{network plugin}",
 			},
-			{On: FaultyNode, Text: "Nothing is missing? Read the errors of the plugin", Command: "{log runtime}"},
+			{On: FaultyNode, Text: "If no file is missing, read the errors of the CNI plugin", Command: "{log runtime}"},
 		}},
 		NoPodAddresses: {Steps: []Step{
-			{On: FaultyNode, Text: "See which addresses the network plugin has reserved. Each file names its sandbox", Command: "grep -r . /var/lib/cni/networks"},
+			{On: FaultyNode, Text: "See which addresses the CNI plugin has reserved. Each file names its sandbox", Command: "grep -r . /var/lib/cni/networks"},
 			{On: FaultyNode, Text: "Delete the files of sandboxes that are not in this list", Command: "{sandboxes}"},
-			{Text: "There are no such files? Add addresses to the subnet or pool of the network plugin, or lower maxPods of the kubelet"},
+			{Text: "If all reserved addresses are in use, add addresses to the subnet or pool of the CNI plugin, or lower maxPods of the kubelet"},
 		}},
 	},
 }

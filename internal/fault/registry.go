@@ -14,8 +14,8 @@ var RegistryKind = &Kind{
 	ChangedBy:   []Thing{RuntimeSetup, ResolverFiles, InstallerFiles},
 	Placeholder: "REGISTRY",
 	Steps: []Step{
-		{On: FaultyNode, Text: "See whether it answers. The status 401 is normal without credentials", Command: "curl -m 10 -sSI https://{subject}/v2/"},
-		{Text: "It does not? Repair the registry, or the proxy or firewall before it. It does? Check its pull limit, the credentials, and the mirrors of the runtime"},
+		{On: FaultyNode, Text: "See whether the registry answers. The status 401 is normal without credentials", Command: "curl -m 10 -sSI https://{subject}/v2/"},
+		{Text: "If the registry does not answer, repair it, or the proxy or firewall in front of it. Otherwise check its pull limit, the credentials, and the mirrors of the runtime"},
 		{On: Kubectl, Text: "Pods try again within 5 minutes. Delete those that cannot wait", Command: listWaitingPods.Command},
 	},
 }

@@ -19,7 +19,7 @@ var ResolverKind = &Kind{
 	Shared:    true,
 	ChangedBy: []Thing{ResolverFiles},
 	Steps: []Step{
-		{On: FaultyNode, Text: "See which servers it asks. Repair them, or configure others", Command: "{read} /etc/resolv.conf"},
-		{On: FaultyNode, Text: "Does a firewall drop the queries?", Command: "{firewall} | grep -w 53"},
+		{On: FaultyNode, Text: "See which name servers the node asks. Repair them, or configure others", Command: "{read} /etc/resolv.conf"},
+		{On: FaultyNode, Text: "See whether a firewall drops the DNS queries", Command: "{firewall} | grep -w 53"},
 	},
 }

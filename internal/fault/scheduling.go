@@ -26,7 +26,7 @@ var SchedulingKind = &Kind{
 	Forms: map[Form]Variant{
 		ClosedNodes: {Steps: []Step{
 			{On: Kubectl, Text: "See the taints of the nodes", Command: "kubectl get nodes -o custom-columns=:.metadata.name,:.spec.taints"},
-			{Text: "Remove the taint with kubectl taint, or run kubectl uncordon. It returns? Stop the program that sets it"},
+			{Text: "Remove the taint with kubectl taint, or run kubectl uncordon. If the taint returns, stop the program that sets it"},
 		}},
 	},
 }

@@ -30,20 +30,20 @@ var ServiceKind = &Kind{
 		{Program: distro.KubeProxy, Forms: proxyForms},
 		{Program: distro.KubeProxy, Forms: proxyForms, Topics: []string{"failed to watch", "failed to list"}}, // it may be long until a Service changes
 	},
-	Steps: restartProxy("See whether it is healthy now", "curl -sS -m 3 --retry 5 --retry-connrefused http://127.0.0.1:10256/healthz"),
+	Steps: restartProxy("See whether kube-proxy is healthy now", "curl -sS -m 3 --retry 5 --retry-connrefused http://127.0.0.1:10256/healthz"),
 	Forms: map[Form]Variant{
 		Firewall:     firewallVariant,
 		NoForwarding: noForwardingVariant,
 		SilentToPods: silentToPodsVariant,
-		IPTables:     {Steps: restartProxy("See whether there are rules now", "iptables-save | grep -c KUBE-SVC")},
-		IPVS:         {Steps: restartProxy("See whether there are virtual servers now", "{read} /proc/net/ip_vs | head")},
-		NFTables:     {Steps: restartProxy("See whether there are rules now", "nft list ruleset | grep -c 'chain service-'")},
+		IPTables:     {Steps: restartProxy("See whether kube-proxy has written its rules", "iptables-save | grep -c KUBE-SVC")},
+		IPVS:         {Steps: restartProxy("See whether kube-proxy has created its virtual servers", "{read} /proc/net/ip_vs | head")},
+		NFTables:     {Steps: restartProxy("See whether kube-proxy has written its rules", "nft list ruleset | grep -c 'chain service-'")},
 		ByPlugin: {Steps: []Step{
-			{On: Kubectl, Text: "Delete the pod of the network plugin on {node}, which implements Services", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
+			{On: Kubectl, Text: "Delete the pod of the CNI plugin on {node}, which implements Services", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
 		}},
 		NotSynced: {Title: "kube-proxy does not update Services", Remote: true, Steps: []Step{
-			{On: Kubectl, Text: "See whether its role is bound to its account", Command: "kubectl get clusterrolebindings -o wide | grep node-proxier"},
-			{On: OneFaultyNode, Text: "It is? See what kube-proxy logs", Command: "{log kube-proxy}"},
+			{On: Kubectl, Text: "See whether the role of kube-proxy is bound to its service account", Command: "kubectl get clusterrolebindings -o wide | grep node-proxier"},
+			{On: OneFaultyNode, Text: "If the role is bound, read the log of kube-proxy", Command: "{log kube-proxy}"},
 		}},
 	},
 }

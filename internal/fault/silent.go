@@ -14,8 +14,8 @@ var SilentKind = &Kind{
 	ChangedBy: []Thing{Sysctls, Addresses},
 	Steps: []Step{
 		{Text: "Look at {node} from outside: its console, its power, its hypervisor or cloud"},
-		{On: FaultyNode, Text: "It runs? Then look at its network, on its console", Command: "{links}; {routes}"},
-		{On: FaultyNode, Text: "Has it restarted? See what it logged before, the newest first", Command: `journalctl --no-pager -r -n 50 --until "$(uptime -s)"`},
+		{On: FaultyNode, Text: "If the node runs, look at its network from its console", Command: "{links}; {routes}"},
+		{On: FaultyNode, Text: "If the node has restarted, read what it logged before, the newest first", Command: `journalctl --no-pager -r -n 50 --until "$(uptime -s)"`},
 	},
 	Avoid: "If {node} has an etcd member, do not touch any other control plane node until it is back.",
 }

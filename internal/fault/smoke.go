@@ -21,17 +21,17 @@ var SmokeKind = &Kind{
 	Uses:      []Use{{Fault: Admission, AnyNode: true}, {Fault: Scheduling, AnyNode: true}},
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{Text: "Run the test again, and begin with the first step that fails", Command: "grapevine smoke"},
+		{Text: "Run the smoke test again, and begin with the first step that fails", Command: "grapevine smoke"},
 	},
 	Forms: map[Form]Variant{
 		Webhook: {Steps: []Step{
 			{On: Kubectl, Text: "Find the configuration of the webhook WEBHOOK", Command: findWebhook},
 			{
 				On:      Kubectl,
-				Text:    "Is it safe to do without it? Let the API server ignore it for now",
+				Text:    "If you can safely do without the webhook, let the API server ignore it for now",
 				Command: findWebhook + " | xargs -r kubectl patch " + ignorePatch,
 			},
-			{On: Kubectl, Text: "Repair its pods, and set failurePolicy to Fail again", Command: "kubectl get pods -A -o wide"},
+			{On: Kubectl, Text: "Repair the pods of the webhook, and set failurePolicy to Fail again", Command: "kubectl get pods -A -o wide"},
 		}},
 	},
 }

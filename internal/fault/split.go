@@ -13,8 +13,8 @@ var SplitKind = &Kind{
 	ChangedBy: []Thing{Sysctls, Addresses},
 	Steps: []Step{
 		{Text: "Log in to a node of the other side and ask there", Command: "grapevine status"},
-		{Text: "It answers? Then find where packets stop between the two sides", Command: "tracepath -n ADDRESS"},
-		{Text: "You cannot log in? Look at power and switches: they may be down"},
+		{Text: "If the other side answers, find where packets stop between the two sides", Command: "tracepath -n ADDRESS"},
+		{Text: "If you cannot log in, check power and switches: the other nodes may be down"},
 	},
 	Avoid: "Do not change anything on the side that has less than half of the etcd members: it cannot write.",
 }

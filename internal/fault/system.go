@@ -38,11 +38,11 @@ var SystemKind = &Kind{
 	Forms: map[Form]Variant{
 		Forwarding: {Steps: []Step{
 			{On: FaultyNode, Text: "Let the kernel forward packets between pods", Command: "sysctl -w net.ipv4.ip_forward=1"},
-			{On: FaultyNode, Text: "Keep it after a restart", Command: "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/99-forward.conf"},
+			{On: FaultyNode, Text: "Keep forwarding on after a reboot", Command: "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/99-forward.conf"},
 		}},
 		FailedService: {Steps: []Step{
 			{On: FaultyNode, Text: "See which services have failed", Command: "systemctl --no-pager --state=failed,auto-restart", Unless: LogIsRead},
-			{On: FaultyNode, Text: "Read why, and repair that", Command: "journalctl --no-pager -u UNIT -n 30", Unless: LogIsRead},
+			{On: FaultyNode, Text: "Read the log of the service, and repair the error", Command: "journalctl --no-pager -u UNIT -n 30", Unless: LogIsRead},
 			{On: FaultyNode, Text: "Start the service", Command: "systemctl reset-failed UNIT; systemctl restart UNIT"},
 		}},
 	},

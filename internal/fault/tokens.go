@@ -21,7 +21,7 @@ var TokensKind = &Kind{
 	Logs:      []Log{{Program: distro.APIServer, Topics: []string{"token"}}},
 	Steps: []Step{
 		{On: Server, Text: "Restore the earlier key and issuer of service accounts on each API server. To keep new ones, add the old ones with a second --service-account-key-file or --service-account-issuer"},
-		{On: Server, Text: "Restart the API server, which reads them at its start", Command: "{restart kube-apiserver}"},
-		{Text: "The old key is lost? Delete the pods that use the API, kube-proxy and the network plugin first, so that they get new tokens"},
+		{On: Server, Text: "Restart the API server, which reads key and issuer at its start", Command: "{restart kube-apiserver}"},
+		{Text: "If the old key is lost, delete the pods that use the API, kube-proxy and the CNI plugin first, so that they get new tokens"},
 	},
 }

@@ -28,4 +28,4 @@
   inject:
     cp-1 cp-2 cp-3: stop_static_pod etcd
     cp-1 cp-2 cp-3 node-1 node-2 node-3: pkill -KILL -x grapevine
-  after: {whether etcd.yaml is there: {cp-1 cp-2 cp-3: start_etcd}}
+  after: {whether etcd.yaml exists: {cp-1 cp-2 cp-3: start_etcd}}

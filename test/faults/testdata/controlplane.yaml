@@ -9,7 +9,7 @@
   injected: all API servers are stopped
   cause: ['\|apiserver\|']
   inject: {cp-1 cp-2 cp-3: stop_static_pod kube-apiserver}
-  after: {whether its file is there: {cp-1 cp-2 cp-3: mv /etc/kubernetes/kube-apiserver.yaml /etc/kubernetes/manifests/}}
+  after: {whether its manifest exists: {cp-1 cp-2 cp-3: mv /etc/kubernetes/kube-apiserver.yaml /etc/kubernetes/manifests/}}
 
 - name: balancer-stopped
   injected: HAProxy, which is the address of the API servers, is stopped
@@ -42,7 +42,7 @@
   cause: ['\|controller-manager\|']
   inject: {cp-1 cp-2 cp-3: stop_static_pod kube-controller-manager}
   after:
-    whether its file is there:
+    whether its manifest exists:
       site: write the manifests of the controller managers as the runbook says
       cp-1 cp-2 cp-3: diff /etc/kubernetes/kube-controller-manager.yaml /etc/kubernetes/manifests/
 
@@ -77,14 +77,14 @@
   injected: the Corefile is broken and both DNS servers are restarted, so that they exit at each start
   cause: ['\|pods\|kube-system/coredns', '\|dns\|10.96.0.10:53']
   inject: {cp-1: edit_corefile forward forwrad; delete_dns_pods}
-  skips: ['Is it the last change of its image?']
-  after: &corrects-corefile {Correct the ConfigMap: {cp-1: edit_corefile forwrad forward; delete_dns_pods}}
+  skips: [undo the rollout]
+  after: &corrects-corefile {correct the ConfigMap: {cp-1: edit_corefile forwrad forward; delete_dns_pods}}
 
 - name: dns-without-pods
   id: ^dns
   details: no ready endpoint
   inject: {cp-1: kubectl -n kube-system scale deployment coredns --replicas=0}
-  after: {Start two: {cp-1: kubectl -n kube-system rollout status deployment coredns}}
+  after: {start two pods: {cp-1: kubectl -n kube-system rollout status deployment coredns}}
 
 - name: dns-rollout-fails
   id: ^pods kube-system/coredns

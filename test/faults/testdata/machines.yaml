@@ -5,7 +5,7 @@
   cause: ['\|mesh\|', '\|silent\|', '\|etcd\|members']
   inject: {power-off: cp-2 cp-3 node-1 node-2}
   skips: [Log in to a node of the other side, find where packets stop]
-  after: {Look at power: {power-on: cp-2 cp-3 node-1 node-2}}
+  after: {check power: {power-on: cp-2 cp-3 node-1 node-2}}
 
 - name: node-hangs
   injected: SIGSTOP to all processes on node-1; its kernel still answers pings

@@ -27,7 +27,7 @@
   id: ^overlay
   inject: {node-1: rm /etc/cni/net.d/*}
   after: &restarts-plugin
-    the pod of the network plugin: {cp-1: kubectl -n kube-system delete pod -l app=podnetwork --field-selector spec.nodeName=node-1}
+    the pod of the CNI plugin: {cp-1: kubectl -n kube-system delete pod -l app=podnetwork --field-selector spec.nodeName=node-1}
 
 - name: route-lost
   id: ^overlay
@@ -41,13 +41,13 @@
 - name: resolver-behind-firewall
   id: ^resolver
   inject: {node-1: iptables -A OUTPUT -o eth0 -p udp --dport 53 -j DROP}
-  after: {'Does a firewall drop the queries?': {node-1: iptables -D OUTPUT -o eth0 -p udp --dport 53 -j DROP}}
+  after: {a firewall drops the DNS queries: {node-1: iptables -D OUTPUT -o eth0 -p udp --dport 53 -j DROP}}
 
 - name: overlay-cut
   injected: pods of node-1 and node-2 do not reach each other; the nodes do
   cause: &overlay ['^node-1\|overlay\|node-2', '^node-2\|overlay\|node-1']
   inject: {node-1: drop_pods_of 10.77.0.5, node-2: drop_pods_of 10.77.0.4}
-  after: &removes-rules {look for a firewall: {node-1 node-2: iptables -t raw -F}}
+  after: &removes-rules {'If not, look for a firewall': {node-1 node-2: iptables -t raw -F}}
 
 - name: overlay-cut-one-way
   injected: node-1 drops packets from pods of node-2 to its own pods
@@ -61,7 +61,7 @@
   cause: ['^node-1\|mtu\|', '\|mtu\|node-1']
   hold: 2m
   inject: {node-1: 'iptables -t raw -A PREROUTING -i eth0 -m length --length 1401: -j DROP'}
-  after: {Set this MTU: {node-1: iptables -t raw -F}}
+  after: {Lower the MTU to: {node-1: iptables -t raw -F}}
 
 - name: duplicate-address
   injected: node-2 has the address of node-1, too, and announces it every second

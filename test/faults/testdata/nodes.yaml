@@ -12,7 +12,7 @@
   inject:
     node-1: sed -i 's/="/="--no-such-flag /' /var/lib/kubelet/kubeadm-flags.env; systemctl restart kubelet
   after:
-    its last error:
+    the last error:
       node-1: sed -i 's/--no-such-flag //' /var/lib/kubelet/kubeadm-flags.env; systemctl restart kubelet
 
 - name: service-crash-loop
@@ -20,7 +20,7 @@
   cause: ['^cp-2\|system\|failed units']
   inject: {cp-2: mkdir -p /etc/haproxy; echo nonsense >/etc/haproxy/haproxy.cfg; systemctl start haproxy || true}
   after:
-    its last error:
+    the last error:
       cp-2: printf 'frontend unused\n bind 127.0.0.1:8404\n timeout client 1s\n' >/etc/haproxy/haproxy.cfg
 
 - name: kubelet-hangs
@@ -41,7 +41,7 @@
   injected: Docker on node-3 responds, but fails to start containers; its test container runs every 10 s
   cause: ['^node-3\|docker\|']
   inject: {node-3: touch /etc/docker/fault}
-  after: {Restart it: {node-3: rm /etc/docker/fault}}
+  after: {Restart Docker: {node-3: rm /etc/docker/fault}}
 
 - name: docker-hangs
   id: ^docker
@@ -54,7 +54,7 @@
   inject:
     node-2: systemd-run --unit=filler --property=Restart=always /bin/sh -c 'cat /dev/zero >>/var/lib/containerd/filler; sleep 1'
   words: [FILE, /var/lib/containerd/filler]
-  after: {that a program still writes: {node-2: systemctl stop filler; rm /var/lib/containerd/filler; import_images}}
+  after: {a program still writes: {node-2: systemctl stop filler; rm /var/lib/containerd/filler; import_images}}
 
 - name: inodes-used-up
   injected: the file system of /var/lib/containerd on node-2 has space, but no inodes

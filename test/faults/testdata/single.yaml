@@ -9,7 +9,7 @@
   id: ^scheduler
   lastError: 'unknown flag: --no-such-flag'
   inject: {cp-1: add_wrong_flag kube-scheduler}
-  after: {its last error: {cp-1: remove_wrong_flag kube-scheduler}}
+  after: {the last error: {cp-1: remove_wrong_flag kube-scheduler}}
 
 - name: single-controller-manager-hangs
   id: ^controller-manager
@@ -18,7 +18,7 @@
 - name: single-controller-manager-stopped
   id: ^controller-manager
   inject: {cp-1: mv /etc/kubernetes/manifests/kube-controller-manager.yaml .}
-  after: {whether its file is there: {cp-1: mv kube-controller-manager.yaml /etc/kubernetes/manifests/}}
+  after: {whether its manifest exists: {cp-1: mv kube-controller-manager.yaml /etc/kubernetes/manifests/}}
 
 - name: single-apiserver-hangs
   id: ^apiserver
@@ -28,17 +28,17 @@
   id: ^apiserver
   lastError: 'unknown flag: --no-such-flag'
   inject: {cp-1: add_wrong_flag kube-apiserver}
-  after: {its last error: {cp-1: remove_wrong_flag kube-apiserver}}
+  after: {the last error: {cp-1: remove_wrong_flag kube-apiserver}}
 
 - name: single-etcd-hangs
   id: ^etcd
   inject: {cp-1: pkill -STOP -x etcd}
-  after: {Restart this member only: {cp-1: await_etcd}}
+  after: {Restart only this etcd member: {cp-1: await_etcd}}
 
 - name: single-etcd-stopped
   id: ^etcd
   inject: {cp-1: stop_static_pod etcd}
-  after: {whether etcd.yaml is there: {cp-1: mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/}}
+  after: {whether etcd.yaml exists: {cp-1: mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/}}
 
 - name: single-etcd-database-full
   id: ^etcd
