@@ -2,12 +2,11 @@ package agent
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"os"
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
@@ -80,8 +79,5 @@ func (a *Agent) isChartRemoved(ctx context.Context, client *kube.Client) bool {
 
 // isMissing reports whether the API server has no object at a path.
 func isMissing(ctx context.Context, client *kube.Client, path string) bool {
-	var found struct{}
-	err := client.Get(ctx, path, &found)
-	answer, ok := errors.AsType[*kube.Error](err)
-	return ok && answer.Code == http.StatusNotFound
+	return apierrors.IsNotFound(client.Get(ctx, path, nil))
 }

@@ -9,6 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 const (
@@ -81,7 +83,8 @@ func isUninitialized(err error) bool {
 	if !apierrors.IsForbidden(err) {
 		return false
 	}
-	return strings.Contains(err.Error(), "status unknown for quota") || strings.Contains(err.Error(), "error looking up service account")
+	message := kube.Cause(err).Error()
+	return strings.Contains(message, "status unknown for quota") || strings.Contains(message, "error looking up service account")
 }
 
 // pollPods lists the pods of the run until done returns true, which is called after each list

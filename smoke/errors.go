@@ -3,6 +3,7 @@ package smoke
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,7 +19,7 @@ import (
 func (r *run) explainError(action string, err error) verdict {
 	server := "the API server " + r.report.Server
 	reason := describeError(err)
-	credentialsErr, isCredentialsErr := errors.AsType[*kube.Error](err)
+	credentialsErr, isCredentialsErr := errors.AsType[*kube.Error](kube.Cause(err))
 	switch {
 	case isCredentialsErr: // no request was sent
 		return verdictf(credentialsErr.Status(), "%s", credentialsErr)
@@ -67,7 +68,15 @@ func describeError(err error) string {
 	case probe.TimedOut(err):
 		return "no answer in time"
 	}
-	return probe.Cause(err, 0)
+	return probe.Cause(kube.Cause(err), 0)
+}
+
+// describeLeaseError names the API server and the path if the lease cannot even be read.
+func describeLeaseError(err error) string {
+	if e, ok := errors.AsType[*kube.Error](err); ok && e.Method == http.MethodGet {
+		return text.Clip(e.Error(), 200)
+	}
+	return describeError(err)
 }
 
 // isRefusal reports whether the API server has answered with an error. Otherwise it has not

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -36,5 +37,24 @@ func TestExplainError(t *testing.T) {
 				t.Errorf("%v: %s", v.status, v.reason)
 			}
 		})
+	}
+}
+
+func TestLeaseErrors(t *testing.T) {
+	for denied, want := range map[string]string{
+		http.MethodGet: "the API server denied access: 403 for /apis/coordination.k8s.io/v1/namespaces/n/leases/l, no right",
+		http.MethodPut: "no right",
+	} {
+		client := openFakeAPI(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == denied {
+				refuse(w, http.StatusForbidden, "Forbidden", "no right")
+				return
+			}
+			writeJSON(w, struct{}{})
+		}))
+		_, err := client.Lease("n", "l").Hold(t.Context(), "n1", time.Minute)
+		if got := describeLeaseError(err); got != want {
+			t.Errorf("%s: %s", denied, got)
+		}
 	}
 }

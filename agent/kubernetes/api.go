@@ -40,7 +40,7 @@ func (a *api) isPaused(now time.Time) bool { return now.Before(a.nextAttempt) }
 func (a *api) call(ctx context.Context, method, path string, body, into any) error {
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := a.client.Call(requestCtx, method, path, body, into)
+	err := kube.Cause(a.client.Call(requestCtx, method, path, body, into))
 	if err == nil || apierrors.IsAlreadyExists(err) {
 		a.failures.Clear()
 		if method != http.MethodGet { // reading needs other rights

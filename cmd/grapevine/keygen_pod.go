@@ -59,7 +59,7 @@ func createKeySecret(ctx context.Context, namespace, release string, stdout io.W
 	case apierrors.IsAlreadyExists(err):
 		_, err = fmt.Fprintf(stdout, "The Secret %s/%s exists, and is not changed.\n", namespace, release)
 	default:
-		err = fmt.Errorf("creating the Secret %s/%s: %w", namespace, release, err)
+		err = fmt.Errorf("creating the Secret %s/%s: %w", namespace, release, kube.Cause(err))
 	}
 	return err
 }

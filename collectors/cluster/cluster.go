@@ -5,8 +5,9 @@ package cluster
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
@@ -119,7 +120,7 @@ func (c *checker) run(ctx context.Context, r *check.Report) error {
 	}
 	err = c.objects.check(ctx, r)
 	c.asker.Done(r, err)
-	if hasCode(err, http.StatusForbidden) {
+	if apierrors.IsForbidden(err) {
 		return check.Absent(err.Error())
 	}
 	return nil

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -64,7 +64,7 @@ func (l *leader) check(ctx context.Context, r *report, waiting string) error {
 		return nil
 	}
 	lease, err := l.lease.Read(ctx)
-	if hasCode(err, http.StatusNotFound) { // there is no leader election
+	if apierrors.IsNotFound(err) { // there is no leader election
 		return nil
 	}
 	if err != nil {

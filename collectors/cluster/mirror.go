@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
@@ -90,7 +91,7 @@ func (m *mirror[Object, Summary]) fetchPage(ctx context.Context, api *kube.Clien
 		Items    []json.RawMessage
 	}
 	if err := api.Get(ctx, m.path+"?"+query.Encode(), &page); err != nil {
-		if hasCode(err, http.StatusGone) {
+		if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
 			m.nextPage = ""
 		}
 		return err

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/util/keyutil"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -50,9 +51,9 @@ func (t *tokens) check(ctx context.Context, r *report) error {
 	switch {
 	case err == nil:
 		refusal, err = t.checkSigningKey(ctx, keys)
-	case hasCode(err, http.StatusUnauthorized):
+	case apierrors.IsUnauthorized(err):
 		refusal, err = t.explainRejection(ctx, err)
-	case hasCode(err, http.StatusNotFound), hasCode(err, http.StatusForbidden): // the credentials were accepted
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err): // the credentials were accepted
 		err = nil
 	}
 	if err != nil {

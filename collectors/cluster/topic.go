@@ -2,13 +2,11 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/mask"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
@@ -62,11 +60,6 @@ func reportError(subject *check.Subject, err error) {
 	if err != nil {
 		subject.Unknown("cannot be checked: %v", err).Blames(fault.APIServer).Blames(fault.Tokens)
 	}
-}
-
-func hasCode(err error, code int) bool {
-	apiErr, ok := errors.AsType[*kube.Error](err)
-	return ok && apiErr.Code == code
 }
 
 // quote shortens a message of Kubernetes in the middle, because the reason of a nested error is at its end.

@@ -6,12 +6,12 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -92,7 +92,7 @@ func (w *webhook) resources() string {
 // connect makes the TLS handshake that the API server makes, and sends no request.
 func (w *webhook) connect(ctx context.Context, api *kube.Client) attempt {
 	address, serverName, err := w.findAddress(ctx, api)
-	if hasCode(err, http.StatusNotFound) {
+	if apierrors.IsNotFound(err) {
 		service := w.ClientConfig.Service
 		return attempt{failure: "its Service " + service.Namespace + "/" + service.Name + " does not exist", isMisconfigured: true}
 	}

@@ -2,13 +2,12 @@ package kubelet
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -74,8 +73,7 @@ func (c *checker) readNode(ctx context.Context, now time.Time) error {
 
 // reportUnreadable reports why the lease or the node object cannot be read.
 func (c *checker) reportUnreadable(subject *check.Subject, err error) {
-	var e *kube.Error
-	if !errors.As(err, &e) || e.Code != http.StatusNotFound {
+	if !apierrors.IsNotFound(err) {
 		subject.Unknown("cannot be read: %v", err).Blames(fault.APIServer)
 		return
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/probe"
 )
 
 // cluster is a mesh and an API server in virtual time.
@@ -71,7 +72,7 @@ func (c *cluster) Forget(name string) error {
 func (c *cluster) Get(_ context.Context, path string, into any) error {
 	c.requests++
 	if c.failure != 0 {
-		return &kube.Error{Code: c.failure}
+		return kube.CheckResponse(&probe.Answer{Code: c.failure}, path)
 	}
 	if list, isList := into.(*corev1.NodeList); isList {
 		query, _ := url.ParseQuery(strings.TrimPrefix(path, "/api/v1/nodes?"))
@@ -89,7 +90,7 @@ func (c *cluster) Get(_ context.Context, path string, into any) error {
 	}
 	n := c.nodes[strings.TrimPrefix(path, "/api/v1/nodes/")]
 	if n == nil {
-		return &kube.Error{Code: http.StatusNotFound}
+		return kube.CheckResponse(&probe.Answer{Code: http.StatusNotFound}, path)
 	}
 	*into.(*corev1.Node) = *n
 	return nil

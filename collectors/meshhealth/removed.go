@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
 
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
@@ -98,7 +98,7 @@ func (c *comparison) recognizeCluster(ctx context.Context, api getter, members [
 func readNode(ctx context.Context, api getter, name string) (object *corev1.Node, exists bool, err error) {
 	object = &corev1.Node{}
 	err = api.Get(ctx, "/api/v1/nodes/"+url.PathEscape(name), object)
-	if answer, ok := errors.AsType[*kube.Error](err); ok && answer.Code == http.StatusNotFound {
+	if apierrors.IsNotFound(err) {
 		return nil, false, nil
 	}
 	if err != nil {

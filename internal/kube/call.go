@@ -6,17 +6,17 @@ import (
 	"fmt"
 	"net/http"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
-// Call sends a request with the object body, and reads the response into the object into. Both may
-// be nil. If the API server refuses the request, the error is an *apierrors.StatusError. Other
-// errors mean that it has not answered.
+// Get reads the object or list at a path, query included, into a type of k8s.io/api.
+func (c *Client) Get(ctx context.Context, path string, into any) error {
+	return c.Call(ctx, http.MethodGet, path, nil, into)
+}
+
+// Call sends a request with the object body, and reads the response into the object into. Both may be nil.
 func (c *Client) Call(ctx context.Context, method, path string, body, into any) error {
 	var content []byte
 	if body != nil {
@@ -27,16 +27,16 @@ func (c *Client) Call(ctx context.Context, method, path string, body, into any) 
 		}
 	}
 	answer := c.send(ctx, method, path, contentTypeOf(method, body), content)
-	switch {
-	case answer.Err != nil:
-		return answer.Err
-	case answer.Code >= http.StatusMultipleChoices:
-		return parseStatusError(answer.Code, method, answer.Body)
-	case into == nil:
-		return nil
+	if answer.Err != nil || answer.Code >= http.StatusMultipleChoices {
+		return newError(&answer, method, path)
 	}
-	if err := json.Unmarshal(answer.Body, into); err != nil {
-		return fmt.Errorf("%s is no object of Kubernetes: %q", path, text.Clip(string(answer.Body), 80))
+	if into != nil && json.Unmarshal(answer.Body, into) != nil {
+		return &Error{
+			Method:  method,
+			Summary: "did not return an object",
+			Details: path + ", " + answer.String(),
+			cause:   fmt.Errorf("%s is no object of Kubernetes: %q", path, text.Clip(string(answer.Body), 80)),
+		}
 	}
 	return nil
 }
@@ -52,13 +52,4 @@ func contentTypeOf(method string, body any) string {
 		return string(types.ApplyPatchType)
 	}
 	return "application/json"
-}
-
-// parseStatusError returns the error in the body of a response, or one that quotes the body.
-func parseStatusError(code int, method string, body []byte) error {
-	var status metav1.Status
-	if json.Unmarshal(body, &status) != nil || status.Status != metav1.StatusFailure {
-		return apierrors.NewGenericServerResponse(code, method, schema.GroupResource{}, "", text.Clip(string(body), 80), 0, true)
-	}
-	return &apierrors.StatusError{ErrStatus: status}
 }

@@ -6,23 +6,42 @@ import (
 	"net/http"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
-// Error is why a request to a component of Kubernetes failed.
+// Error is why a request to a component of Kubernetes failed. apierrors.IsNotFound and similar functions understand it.
 type Error struct {
+	Method        string // of a request that was sent; otherwise empty
 	Code          int    // HTTP status; 0 without a response
 	IsCredentials bool   // the credentials are missing or rejected, which says nothing about the component
 	Summary       string // continues a sentence that begins with the name of the component
 	Details       string
 	Form          fault.Form
+
+	cause error // see Cause; nil if no request was sent
 }
 
 // Error begins with "the API server", to which most requests go.
 func (e *Error) Error() string { return "the API server " + e.Summary + ": " + e.Details }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.cause }
+
+// Cause is for messages that name the API server themselves. It returns the refusal in the words of the server, as an
+// *apierrors.StatusError, or the error of the network. If there is neither, it returns err.
+func Cause(err error) error {
+	if e, ok := errors.AsType[*Error](err); ok && e.cause != nil {
+		return e.cause
+	}
+	return err
+}
 
 // Status returns what the error says about the component.
 func (e *Error) Status() health.Status {
@@ -35,14 +54,42 @@ func (e *Error) Status() health.Status {
 	return health.Critical
 }
 
-// CheckResponse returns an *Error unless the response has the status 200. path is that of the request.
+// CheckResponse returns an *Error unless the response to a GET request has the status 200. path is that of the request.
 func CheckResponse(a *probe.Answer, path string) error {
-	if a.Err != nil {
-		return explainNoResponse(a)
-	}
-	switch a.Code {
-	case http.StatusOK:
+	if a.Code == http.StatusOK {
 		return nil
+	}
+	return newError(a, http.MethodGet, path)
+}
+
+// newError explains an answer that is no success.
+func newError(a *probe.Answer, method, path string) *Error {
+	if credentialsErr, ok := errors.AsType[*Error](a.Err); ok {
+		return credentialsErr // no request was sent
+	}
+	var e *Error
+	if a.Err != nil {
+		e = explainNoResponse(a)
+		e.cause = a.Err
+	} else {
+		e = explainRefusal(a, path)
+		e.cause = parseStatusError(a, method)
+	}
+	e.Method = method
+	return e
+}
+
+// parseStatusError returns the error in the body of a response, or one that quotes the body.
+func parseStatusError(a *probe.Answer, method string) error {
+	status := metav1.Status{Code: int32(a.Code)}
+	if json.Unmarshal(a.Body, &status) != nil || status.Status != metav1.StatusFailure {
+		return apierrors.NewGenericServerResponse(a.Code, method, schema.GroupResource{}, "", text.Clip(string(a.Body), 80), 0, true)
+	}
+	return &apierrors.StatusError{ErrStatus: status}
+}
+
+func explainRefusal(a *probe.Answer, path string) *Error {
+	switch a.Code {
 	case http.StatusUnauthorized:
 		return &Error{Code: a.Code, IsCredentials: true, Summary: "rejected the credentials", Details: "401 for " + path}
 	case http.StatusForbidden:
@@ -56,9 +103,6 @@ func CheckResponse(a *probe.Answer, path string) error {
 }
 
 func explainNoResponse(a *probe.Answer) *Error {
-	if credentialsErr, ok := errors.AsType[*Error](a.Err); ok {
-		return credentialsErr // no request was sent
-	}
 	if probe.RefusesCertificate(a.Err) {
 		return &Error{IsCredentials: true, Summary: "rejected the client certificate", Details: a.Why()}
 	}

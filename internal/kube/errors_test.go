@@ -3,14 +3,18 @@ package kube
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 	"unicode"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
@@ -109,6 +113,43 @@ func TestBrokenServers(t *testing.T) {
 			isUnprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 			if strings.ContainsFunc(apiErr.Error(), isUnprintable) {
 				t.Errorf("%q", apiErr.Error())
+			}
+		})
+	}
+}
+
+func TestErrorsOfRequests(t *testing.T) {
+	status := func(reason string) string {
+		return `{"kind": "Status", "status": "Failure", "reason": "` + reason + `", "message": "no"}`
+	}
+	for name, c := range map[string]struct {
+		method             string
+		code               int
+		body               string
+		is                 func(error) bool
+		wantStart, wantWhy string
+	}{
+		"missing":        {"GET", 404, status("NotFound"), apierrors.IsNotFound, "returned an error: /a, 404", "no"},
+		"only the code":  {"GET", 404, status(""), apierrors.IsNotFound, "returned an error: /a, 404", "no"},
+		"a proxy":        {"GET", 404, "<html>", apierrors.IsNotFound, "returned an error: /a, 404", "the server could not find the requested resource"},
+		"denied":         {"GET", 403, status("Forbidden"), apierrors.IsForbidden, "denied access: 403 for /a, no", "no"},
+		"rejected":       {"PUT", 401, status("Unauthorized"), apierrors.IsUnauthorized, "rejected the credentials: 401 for /a", "no"},
+		"exists":         {"POST", 409, status("AlreadyExists"), apierrors.IsAlreadyExists, "returned an error: /a, 409", "no"},
+		"overloaded":     {"GET", 429, status("TooManyRequests"), apierrors.IsTooManyRequests, "is overloaded: 429 for /a", "no"},
+		"something else": {"GET", 200, "<html>", func(err error) bool { return !apierrors.IsNotFound(err) }, "did not return an object: /a", `/a is no object of Kubernetes: "<html>"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			client := openServer(t, func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(c.code)
+				fmt.Fprint(w, c.body)
+			})
+			err := client.Call(t.Context(), c.method, "/a", nil, &namedObject{})
+			apiErr, ok := errors.AsType[*Error](err)
+			if !ok || apiErr.Method != c.method || !c.is(err) {
+				t.Fatalf("%#v", err)
+			}
+			if !strings.HasPrefix(err.Error(), "the API server "+c.wantStart) || Cause(err).Error() != c.wantWhy {
+				t.Errorf("%q, caused by %q", err, Cause(err))
 			}
 		})
 	}

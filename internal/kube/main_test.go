@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
@@ -41,4 +42,12 @@ func openClient(t *testing.T, kubeconfig string, files nodefiles.Files) *Client 
 	try.Must(t, err)
 	t.Cleanup(client.Close)
 	return client
+}
+
+// openServer returns a client of an API server that is a handler.
+func openServer(t *testing.T, handler http.HandlerFunc) *Client {
+	t.Helper()
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	writeFile(t, kubeconfig, formatKubeconfig(startTLSServer(t, handler).URL, "token: t"))
+	return openClient(t, kubeconfig, nodefiles.Default())
 }

@@ -48,7 +48,7 @@ func review(ctx context.Context, api *kube.Client, rights []Right) error {
 			return check.Absent("its credentials lack the right to create selfsubjectaccessreviews")
 		}
 		if err != nil {
-			return fmt.Errorf("asking the API server for the agent's rights: %w", err)
+			return fmt.Errorf("asking the API server for the agent's rights: %w", kube.Cause(err))
 		}
 		if allowed := access.Status.Allowed; allowed != nil && !*allowed {
 			missing = append(missing, right.String())

@@ -3,9 +3,9 @@ package component
 import (
 	"cmp"
 	"context"
-	"errors"
-	"net/http"
 	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -42,8 +42,7 @@ func (c *checker) checkLease(ctx context.Context, r *check.Report, flags map[str
 }
 
 func (c *checker) judgeLeaseError(subject *check.Subject, err error, hasElection bool) {
-	apiErr, _ := errors.AsType[*kube.Error](err)
-	isMissing := apiErr != nil && apiErr.Code == http.StatusNotFound
+	isMissing := apierrors.IsNotFound(err)
 	switch {
 	case isMissing && hasElection:
 		subject.Critical("does not exist: no %s has ever been active", c.component.Program)
