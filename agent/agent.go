@@ -34,6 +34,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/echo"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/neighbours"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
@@ -54,6 +55,7 @@ type Agent struct {
 	publishing sync.Mutex              // guards ofChecks and stopEstimate
 	ownMetrics prometheus.Gatherers    // all metrics of this node, as on /metrics/local
 
+	clients   kube.Pool // of Kubernetes, for the checks and all other parts
 	schedule  *schedule.Schedule
 	mesh      *mesh.Mesh
 	echo      *echo.Responder
@@ -121,7 +123,7 @@ func New(cfg Config) (*Agent, error) {
 		forAgents: prometheus.NewRegistry(),
 		local:     prometheus.NewRegistry(),
 	}
-	a.mesh, err = mesh.New(cfg.meshConfig(a.local, a.shared))
+	a.mesh, err = mesh.New(cfg.meshConfig(a.local, a.shared, a.findAgents))
 	if err != nil {
 		_ = lock.Close()
 		return nil, err
@@ -166,6 +168,7 @@ func (a *Agent) createParts() {
 		Checks: collectors.Checks,
 		Env: check.Env{
 			Pods:      &nodepods.Index{},
+			Clients:   &a.clients,
 			Node:      a.cfg.Node,
 			Storage:   a.cfg.StoragePath,
 			Files:     a.cfg.Paths,
@@ -211,6 +214,7 @@ func (a *Agent) createParts() {
 	reports := a.cfg.Kubernetes
 	reports.Node = a.cfg.Node
 	reports.Files = a.cfg.Paths
+	reports.Clients = &a.clients
 	reports.Status = a.watch.Status
 	reports.IsReady = a.hasPublished.Load
 	reports.IsRemoved = a.isRemoved

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -157,7 +158,7 @@ const (
 )
 
 // meshConfig returns the whole configuration of the mesh.
-func (c *Config) meshConfig(registry, shared prometheus.Registerer) mesh.Config {
+func (c *Config) meshConfig(registry, shared prometheus.Registerer, findAgents func(context.Context) ([]string, error)) mesh.Config {
 	m := c.Mesh
 	m.Node = c.Node
 	m.Version = c.Version
@@ -169,7 +170,7 @@ func (c *Config) meshConfig(registry, shared prometheus.Registerer) mesh.Config 
 	m.Registry = registry
 	m.Shared = shared
 	if c.MeshService != "" {
-		m.FindSeeds = c.findAgents
+		m.FindSeeds = findAgents
 	}
 	if c.MeshZone != "" {
 		m.Tags = map[string]string{spread.ZoneTag: c.MeshZone}

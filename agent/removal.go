@@ -32,12 +32,12 @@ func (a *Agent) findRemoval(ctx context.Context) bool {
 		return err == nil && job == "stop"
 	case kube.IsInPod():
 		node, isCertain := kube.NodeName(a.cfg.Paths, "", a.cfg.Node)
-		client, err := kube.Open("", a.cfg.Paths, a.cfg.Logger)
+		client, err := kube.New(kube.Options{Files: a.cfg.Paths, Logger: a.cfg.Logger, Pool: &a.clients})
 		if err != nil {
 			return false
 		}
-		defer client.Close()
-		return isCertain && isMissing(ctx, client, "/api/v1/nodes/"+node) || a.isChartRemoved(ctx, client)
+		isNodeRemoved := isCertain && isMissing(ctx, client, "/api/v1/nodes/"+node)
+		return isNodeRemoved || a.isChartRemoved(ctx, client)
 	}
 	return false
 }

@@ -22,6 +22,7 @@ var stopTimeout = 4800 * time.Millisecond
 // five seconds. Listen has to be called before.
 func (a *Agent) Run(ctx context.Context) error {
 	defer a.lock.Close()
+	defer a.clients.Close()
 	level.Info(a.cfg.Logger).Log("msg", "listening", "node", a.cfg.Node, "version", a.cfg.Version,
 		"web", a.listener.Addr(), "gossip", a.mesh.GossipAddr(), "exchange", a.mesh.TransportAddr(), "echo", a.echo.Addr())
 	a.cfg.logWarnings()

@@ -13,24 +13,13 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
-// findAgents returns the addresses of all agents behind the Service of --mesh.join-service. It asks the API
-// server at the address that the kubelet uses, because Services may be broken.
-func (c *Config) findAgents(ctx context.Context) ([]string, error) {
-	kubelet, err := kube.Open("", c.Paths, c.Logger)
+// findAgents returns the addresses of all agents behind the Service of --mesh.join-service.
+func (a *Agent) findAgents(ctx context.Context) ([]string, error) {
+	client, err := kube.New(kube.Options{ServiceAccount: true, Files: a.cfg.Paths, Logger: a.cfg.Logger, Pool: &a.clients})
 	if err != nil {
 		return nil, err
 	}
-	defer kubelet.Close()
-	server := kubelet.Host(ctx)
-	if server != "" {
-		server = "https://" + server
-	}
-	client, err := kube.New(kube.Options{ServiceAccount: true, Server: server, Logger: c.Logger})
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	namespace, name, _ := strings.Cut(c.MeshService, "/")
+	namespace, name, _ := strings.Cut(a.cfg.MeshService, "/")
 	var found discoveryv1.EndpointSliceList
 	// With resourceVersion=0 the API server answers from memory: all agents may ask at the same time.
 	path := fmt.Sprintf("/apis/discovery.k8s.io/v1/namespaces/%s/endpointslices?labelSelector=%s&resourceVersion=0",

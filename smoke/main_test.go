@@ -50,7 +50,7 @@ func startCluster(t *testing.T, o real.ClusterOptions) *real.Cluster {
 
 func openClient(t *testing.T, kubeconfig string) *kube.Client {
 	t.Helper()
-	c, err := kube.Open(kubeconfig, nodefiles.Default(), log.NewNopLogger())
+	c, err := kube.New(kube.Options{Kubeconfig: kubeconfig, Files: nodefiles.Default(), Logger: log.NewNopLogger()})
 	try.Must(t, err)
 	t.Cleanup(c.Close)
 	return c

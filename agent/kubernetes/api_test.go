@@ -35,7 +35,7 @@ type testAPI struct {
 
 func needAPI(t *testing.T) *testAPI {
 	server := real.NeedAPIServer(t, real.APIServerOptions{ExtraArgs: []string{"--enable-admission-plugins=NodeRestriction"}})
-	admin, err := kube.Open(server.Kubeconfig, nodefiles.Default(), log.NewNopLogger())
+	admin, err := kube.New(kube.Options{Kubeconfig: server.Kubeconfig, Files: nodefiles.Default(), Logger: log.NewNopLogger()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func (a *testAPI) newAgent(t *testing.T, name string, options Config) *testAgent
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := kube.Open(kubeconfig, nodefiles.Default(), log.NewNopLogger())
+	client, err := kube.New(kube.Options{Kubeconfig: kubeconfig, Files: nodefiles.Default(), Logger: log.NewNopLogger()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,9 +37,10 @@ type Config struct {
 	// Events is whether causes get events. With NodeConditions they do in any case.
 	Events bool
 
-	Node   string // as the mesh calls it
-	Files  nodefiles.Files
-	Status func() diagnosis.Status // returns the cluster as this node sees it
+	Node    string // as the mesh calls it
+	Files   nodefiles.Files
+	Clients *kube.Pool
+	Status  func() diagnosis.Status // returns the cluster as this node sees it
 	// IsReady reports whether all checks of this node have run.
 	IsReady func() bool
 	// IsRemoved is called when the agent stops. It reports whether no other agent follows on this node.
@@ -71,7 +72,6 @@ func (r *Reporter) Run(ctx context.Context) {
 	if client == nil {
 		return
 	}
-	defer client.Close()
 	// Each writer has its own api, so that a failure of one does not pause the other.
 	conditions := r.newConditionWriter(&api{client: client, logger: r.cfg.Logger})
 	defer conditions.end(ctx)
@@ -98,7 +98,7 @@ func (r *Reporter) Run(ctx context.Context) {
 // installed later, it waits for that. It returns nil if there is nothing to report, or ctx ends.
 func (r *Reporter) openClient(ctx context.Context) *kube.Client {
 	for {
-		client, err := kube.New(kube.Options{Node: true, Files: r.cfg.Files, Logger: r.cfg.Logger})
+		client, err := kube.New(kube.Options{Node: true, Files: r.cfg.Files, Logger: r.cfg.Logger, Pool: r.cfg.Clients})
 		if err == nil {
 			return client
 		}

@@ -37,7 +37,7 @@ func newRecordingAPI(t *testing.T) (*api, chan []byte) {
 	if err := os.WriteFile(kubeconfig, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	client, err := kube.Open(kubeconfig, nodefiles.Default(), log.NewNopLogger())
+	client, err := kube.New(kube.Options{Kubeconfig: kubeconfig, Files: nodefiles.Default(), Logger: log.NewNopLogger()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/logging"
 	"github.com/grapevine-mesh/grapevine/internal/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
@@ -110,7 +111,9 @@ func (o *checkOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, 
 		NoLogs:  o.noLogs,
 		Logger:  logging.New(stderr, o.logLevel, logging.Formats[0]),
 		Storage: existingPath(o.storage),
+		Clients: &kube.Pool{},
 	}
+	defer env.Clients.Close()
 	run, err := o.runChecks(ctx, env, configuration)
 	if err != nil {
 		return 0, err

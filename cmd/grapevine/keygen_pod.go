@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 )
 
 // createSecretTimeout ends a pod that gets no answer. Its Job then starts another one.
@@ -43,7 +44,7 @@ func createKeySecret(ctx context.Context, namespace, release string, stdout io.W
 	if !kube.HasServiceAccount() {
 		return fmt.Errorf("creating the Secret %s/%s: this command needs a pod with the token of a service account", namespace, release)
 	}
-	client, err := kube.New(kube.Options{ServiceAccount: true, Logger: log.NewNopLogger()})
+	client, err := kube.New(kube.Options{ServiceAccount: true, Files: nodefiles.Default(), Logger: log.NewNopLogger()})
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/echo"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/neighbours"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
@@ -111,6 +112,7 @@ type Env struct {
 	Now     func() time.Time // the clock of the node; nil: that of the kernel
 	Mesh    Mesh             // nil without an agent
 	Pods    *nodepods.Index  // shared by all checks; nil without an agent
+	Clients *kube.Pool       // shared by all checks, which call Kubernetes; may be nil
 
 	// ProbePod returns the probe pod of this node. It is nil without an agent: checks call Probe.
 	ProbePod func() *probepod.Pod
@@ -162,6 +164,19 @@ const (
 	Starting     State = "starting up"
 	Cordoned     State = "cordoned" // for checks with Workload only
 )
+
+// Kubernetes returns a client for the credentials and the server that the options select. All checks that use the same ones
+// share their connections, so nobody closes it. The error wraps ErrAbsent if there are no credentials.
+func (e *Env) Kubernetes(o kube.Options) (*kube.Client, error) {
+	if e.Clients == nil {
+		e.Clients = &kube.Pool{}
+		e.Cleanup(e.Clients.Close)
+	}
+	o.Files = e.Files
+	o.Logger = e.Logger
+	o.Pool = e.Clients
+	return kube.New(o)
+}
 
 // Prober asks the responders of other nodes.
 func (e *Env) Prober() echo.Prober {

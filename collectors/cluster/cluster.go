@@ -89,7 +89,7 @@ func (s *settings) Start(env *check.Env) (check.Run, error) {
 	}
 	c := &checker{env: env, namespaces: s.Namespaces, asker: choice}
 	if instance, err := env.Files.StaticPod("kube-apiserver"); err == nil {
-		c.ownServer, err = newOwnServer(env, choice.Options(), instance)
+		c.ownServer, err = newOwnServer(env, asker.Credentials(s.Kubeconfig), instance)
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +107,7 @@ func (c *checker) run(ctx context.Context, r *check.Report) error {
 	var parallel check.Parallel
 	defer parallel.Wait()
 	isOnDuty := api != nil || err != nil
-	if server := c.chooseServer(ctx, r, isOnDuty); server != nil {
+	if server := c.chooseServer(r, isOnDuty); server != nil {
 		parallel.Go(func() { server.check(ctx, r) })
 	}
 	if api == nil {
@@ -127,7 +127,7 @@ func (c *checker) run(ctx context.Context, r *check.Report) error {
 }
 
 // chooseServer returns the API server that this agent checks, or nil.
-func (c *checker) chooseServer(ctx context.Context, r *check.Report, isOnDuty bool) *server {
+func (c *checker) chooseServer(r *check.Report, isOnDuty bool) *server {
 	switch {
 	case c.ownServer != nil:
 		r.Fact(health.CanAsk, serverJob, "true")
@@ -135,7 +135,7 @@ func (c *checker) chooseServer(ctx context.Context, r *check.Report, isOnDuty bo
 	case !isOnDuty || len(asker.Candidates(c.env, serverJob)) > 0:
 		c.remoteServer = nil
 	case c.remoteServer == nil:
-		c.remoteServer = newServer(c.asker.Client(ctx), &tokens{env: c.env, options: c.asker.Options()})
+		c.remoteServer = newServer(c.asker.API, &tokens{env: c.env})
 	}
 	return c.remoteServer
 }

@@ -26,11 +26,10 @@ func newOwnServer(env *check.Env, options kube.Options, instance nodefiles.Insta
 		options.Server = kube.LocalServer(instance)
 		options.ServerName = kube.LocalServerName
 	}
-	api, err := kube.New(options)
+	api, err := env.Kubernetes(options)
 	if err != nil {
 		return nil, err
 	}
-	env.Cleanup(api.Close)
 	flags := instance.Flags
 	s := newServer(api, &tokens{env: env, options: options, signingKey: flags["service-account-signing-key-file"]})
 	// Through a tunnel, as with Konnectivity or k3s, the API server reaches kubelets that its node does not reach.

@@ -26,7 +26,7 @@ import (
 type tokens struct {
 	env        *check.Env
 	api        *kube.Client
-	options    kube.Options // of api
+	options    kube.Options // with the server of api, unless that is the usual one
 	signingKey string       // path on the node; empty: not known
 
 	// Parsing a private key takes long, so the result is kept while the file has the same hash.
@@ -72,11 +72,10 @@ func (t *tokens) explainRejection(ctx context.Context, rejection error) (string,
 	if token == "" {
 		return "", rejection
 	}
-	kubelet, err := kube.New(kube.Options{Node: true, Server: t.options.Server, ServerName: t.options.ServerName, Files: t.env.Files, Logger: t.env.Logger})
+	kubelet, err := t.env.Kubernetes(kube.Options{Node: true, Server: t.options.Server, ServerName: t.options.ServerName})
 	if err != nil {
 		return "", rejection
 	}
-	defer kubelet.Close()
 	request := map[string]map[string]string{"spec": {"token": token}}
 	var review struct{ Status struct{ Error string } }
 	err = kubelet.Call(ctx, http.MethodPost, "/apis/authentication.k8s.io/v1/tokenreviews", request, &review)

@@ -71,7 +71,7 @@ func TestEndpoints(t *testing.T) {
 		s.Kubeconfig = kubeconfig
 		c := &checker{settings: s, env: checktest.Node(t, nil), knowsOutside: map[string]bool{}}
 		var err error
-		if c.discovery.api, err = kube.Open(kubeconfig, c.env.Files, c.env.Logger); err != nil {
+		if c.discovery.api, err = kube.New(kube.Options{Kubeconfig: kubeconfig, Files: c.env.Files, Logger: c.env.Logger}); err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(c.discovery.api.Close)

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -28,14 +28,14 @@ const contentsInterval = 30 * time.Second
 
 // contents names the resource that fills the database. It asks the API server, and so never reads an object.
 type contents struct {
-	connection *asker.Connection // nil without credentials
-	asked      time.Time
-	samples    model.Vector
+	api     *kube.Client // nil without credentials
+	asked   time.Time
+	samples model.Vector
 }
 
 // update asks only while the database is nearly full.
 func (c *contents) update(ctx context.Context, now time.Time, isFull bool) {
-	if !isFull || c.connection == nil {
+	if !isFull || c.api == nil {
 		c.samples = nil
 		return
 	}
@@ -45,7 +45,7 @@ func (c *contents) update(ctx context.Context, now time.Time, isFull bool) {
 	c.asked = now
 	ctx, cancel := check.Part(ctx, 0.8)
 	defer cancel()
-	if samples, err := c.connection.Client(ctx).Metrics(ctx, countMetric, sizeMetric, oldCountMetric); err == nil {
+	if samples, err := c.api.Metrics(ctx, countMetric, sizeMetric, oldCountMetric); err == nil {
 		c.samples = samples
 	}
 }

@@ -27,7 +27,7 @@ func TestComparisonWithRealAPIServer(t *testing.T) {
 		check.Mesh
 		Members
 	}{Members: c}
-	admin, err := kube.Open(server.Kubeconfig, env.Files, env.Logger)
+	admin, err := kube.New(kube.Options{Kubeconfig: server.Kubeconfig, Files: env.Files, Logger: env.Logger})
 	if err != nil {
 		t.Fatal(err)
 	}

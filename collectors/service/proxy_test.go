@@ -43,7 +43,7 @@ func TestProxyThatDoesNotStart(t *testing.T) {
 			if err := os.Symlink(test.descriptor, env.Files.Proc+"/9/fd/3"); err != nil {
 				t.Fatal(err)
 			}
-			api, err := kube.Open(env.Files.Path("/kubeconfig"), env.Files, env.Logger)
+			api, err := kube.New(kube.Options{Kubeconfig: env.Files.Path("/kubeconfig"), Files: env.Files, Logger: env.Logger})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -154,7 +154,7 @@ func encodeUTF16(text string) string {
 }
 
 func getObject(t *testing.T, files nodefiles.Files) (object namedObject, err error) {
-	client, err := Open("", files, log.NewNopLogger())
+	client, err := New(Options{Files: files, Logger: log.NewNopLogger()})
 	if err != nil {
 		return object, err
 	}

@@ -25,6 +25,7 @@ type source struct {
 	files       nodefiles.Files // to which the paths of the kubeconfigs and the paths in them belong
 	kubeconfigs []string
 	volumes     nodefiles.Volumes // if the paths in them are those of a container
+	isKubelet   bool
 }
 
 // String returns the name of the source for messages.
@@ -53,7 +54,7 @@ func findSources(o Options) []source {
 	}
 	onNode := o.Files.Kubeconfigs(o.Program)
 	if o.Node {
-		sources := nodeSources(o.Files, onNode.Kubelet)
+		sources := kubeletSources(o.Files, onNode)
 		if hasAccount {
 			sources = append(sources, localSource())
 		}
@@ -64,7 +65,7 @@ func findSources(o Options) []source {
 		sources = append(sources, localSource(paths...))
 	}
 	if !o.Admin {
-		sources = append(sources, nodeSources(o.Files, onNode.Kubelet)...)
+		sources = append(sources, kubeletSources(o.Files, onNode)...)
 	}
 	if home, err := os.UserHomeDir(); err == nil {
 		if path := filepath.Join(home, ".kube", "config"); exists(path) {
@@ -76,7 +77,7 @@ func findSources(o Options) []source {
 	}
 	sources = append(sources, nodeSources(o.Files, onNode.Admin)...)
 	if o.Admin {
-		sources = append(sources, nodeSources(o.Files, onNode.Kubelet)...)
+		sources = append(sources, kubeletSources(o.Files, onNode)...)
 	}
 	return sources
 }
@@ -112,6 +113,15 @@ func nodeSources(files nodefiles.Files, kubeconfigs []string) []source {
 	return sources
 }
 
+// kubeletSources returns a source for each kubeconfig of the kubelet.
+func kubeletSources(files nodefiles.Files, onNode nodefiles.KubeconfigPaths) []source {
+	sources := nodeSources(files, onNode.Kubelet)
+	for i := range sources {
+		sources[i].isKubelet = true
+	}
+	return sources
+}
+
 // exists reports whether there is a file, even if this user may not see it.
 func exists(path string) bool {
 	_, err := nodefiles.UseLocal(nodefiles.Default(), path, os.Stat)
@@ -124,12 +134,15 @@ func (s source) mayHave(path string) bool {
 	return !errors.Is(err, os.ErrNotExist)
 }
 
-// read reads the credentials of a source, without the client that uses them.
+// readServiceAccount is replaced by tests: the paths of its files are fixed.
+var readServiceAccount = rest.InClusterConfig
+
+// read reads the credentials of a source. Their HTTP client has only its configuration.
 func (s source) read() (*credentials, error) {
-	found := &credentials{source: s}
+	found := &credentials{source: s, httpClient: &httpClient{}}
 	if len(s.kubeconfigs) == 0 {
 		var err error
-		found.config, err = rest.InClusterConfig() // client-go reads the token again when it changes
+		found.config, err = readServiceAccount() // client-go reads the token again when it changes
 		return found, err
 	}
 	merged, err := s.readKubeconfigs()

@@ -38,7 +38,7 @@ func hideUserCredentials(t *testing.T) {
 
 func openClient(t *testing.T, kubeconfig string, files nodefiles.Files) *Client {
 	t.Helper()
-	client, err := Open(kubeconfig, files, log.NewNopLogger())
+	client, err := New(Options{Kubeconfig: kubeconfig, Files: files, Logger: log.NewNopLogger()})
 	try.Must(t, err)
 	t.Cleanup(client.Close)
 	return client

@@ -5,24 +5,20 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
-
-	"github.com/grapevine-mesh/grapevine/internal/probe"
 )
 
 // Metrics returns the samples of the API server that have one of the names. It keeps no others in memory.
 func (c *Client) Metrics(ctx context.Context, names ...string) (model.Vector, error) {
-	current, err := c.currentCredentials(ctx)
-	if err != nil {
-		return nil, err
-	}
-	answer := probe.GetLines(ctx, current.client, current.baseURL.JoinPath("metrics").String(), func(line []byte) bool {
+	hasName := func(line []byte) bool {
 		end := bytes.IndexAny(line, "{ ")
 		return end > 0 && slices.ContainsFunc(names, func(name string) bool { return name == string(line[:end]) })
-	})
+	}
+	answer := c.send(ctx, request{method: http.MethodGet, path: "/metrics", keep: hasName})
 	if err := CheckResponse(&answer, "/metrics"); err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ func NodeName(files nodefiles.Files, configured, host string) (name string, cert
 	if configured != "" {
 		return configured, true
 	}
-	for _, kubeconfig := range nodeSources(files, files.Kubeconfigs("").Kubelet) {
+	for _, kubeconfig := range kubeletSources(files, files.Kubeconfigs("")) {
 		if name, ok := kubeconfig.readNodeName(); ok {
 			return name, true
 		}

@@ -167,8 +167,8 @@ var errTooManyPods = &Error{
 
 var errNodeTooLarge = &Error{Summary: "has a Node that is larger than the agent reads", Details: "the limit is " + text.Size(maxListSize)}
 
-// request sends a request with the current credentials, and records whether the API server has
-// answered.
+// request sends a request, and records whether the API server has answered. It opens a new connection,
+// because one that is dead would be noticed only after watchTimeout.
 func (w *Watch[T]) request(ctx context.Context, o metav1.ListOptions, send func(*rest.Request) error) error {
 	began := time.Now()
 	current, err := w.client.currentCredentials(ctx)
@@ -176,19 +176,29 @@ func (w *Watch[T]) request(ctx context.Context, o metav1.ListOptions, send func(
 		w.recordAnswer(err)
 		return err
 	}
-	transport := &watchTransport{next: current.client.Transport}
-	client, err := newWatchClient(current, transport)
-	if err == nil {
-		err = send(client.Get().Resource(w.query.resource).VersionedParams(&o, metav1.ParameterCodec))
+	transport := &watchTransport{}
+	sendWith := func(c *credentials) error {
+		transport.next = c.dialing.Transport
+		client, err := newWatchClient(c, transport)
+		if err != nil {
+			return err
+		}
+		return send(client.Get().Resource(w.query.resource).VersionedParams(&o, metav1.ParameterCodec))
 	}
+	err = sendWith(current)
 	if apierrors.IsUnauthorized(err) {
 		w.client.replaceCredentials(ctx, current) // the informer tries again
+	}
+	if apierrors.IsForbidden(err) && current.account != nil {
+		if account, missing := current.account.currentCredentials(ctx); missing == nil {
+			err = sendWith(account)
+		}
 	}
 	switch cause := cmp.Or(err, transport.err); {
 	case errors.As(cause, new(limited.SizeError)):
 		w.recordAnswer(w.query.errTooLarge)
 	case cause != nil:
-		w.recordAnswer(&Error{Summary: "did not list " + w.query.resource, Details: probe.Cause(cause, time.Since(began))})
+		w.recordAnswer(&Error{Summary: "did not list " + w.query.resource, Details: probe.Cause(cause, time.Since(began)), cause: cause})
 	default:
 		w.recordAnswer(nil)
 	}
@@ -225,7 +235,7 @@ func newWatchClient(c *credentials, transport http.RoundTripper) (*rest.RESTClie
 			ContentType:          "application/vnd.kubernetes.protobuf",
 		},
 	}
-	client := *c.client
+	client := *c.dialing
 	client.Timeout = watchTimeout
 	client.Transport = transport
 	return rest.RESTClientForConfigAndClient(config, &client)

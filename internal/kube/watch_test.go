@@ -46,10 +46,10 @@ func (s unreliableServer) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestPodsOfUnreliableServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		client := &Client{credentials: &credentials{
+		client := &Client{credentials: &credentials{httpClient: &httpClient{
 			baseURL: url.URL{Scheme: "http", Host: "api"},
-			client:  &http.Client{Transport: unreliableServer{began: time.Now()}},
-		}}
+			dialing: &http.Client{Transport: unreliableServer{began: time.Now()}},
+		}}}
 		pods := client.WatchPods("", func(pod *corev1.Pod) *corev1.Pod { return pod })
 		defer pods.Close()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
@@ -70,10 +70,10 @@ func TestPodsOfUnreliableServer(t *testing.T) {
 
 func TestTooManyPods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		client := &Client{credentials: &credentials{
+		client := &Client{credentials: &credentials{httpClient: &httpClient{
 			baseURL: url.URL{Scheme: "http", Host: "api"},
-			client:  &http.Client{Transport: unreliableServer{began: time.Now().Add(-time.Minute)}},
-		}}
+			dialing: &http.Client{Transport: unreliableServer{began: time.Now().Add(-time.Minute)}},
+		}}}
 		pods := client.WatchPods("", func(pod *corev1.Pod) *corev1.Pod { return pod })
 		defer pods.Close()
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)

@@ -31,7 +31,9 @@ type Mesh interface {
 
 // Asker is this agent's part in the choice for one job. Only the runs of one check use it.
 type Asker struct {
-	*Connection
+	API *kube.Client
+
+	env    *check.Env
 	job    string
 	rights []Right
 
@@ -42,13 +44,19 @@ type Asker struct {
 	failures   int
 }
 
+// Credentials selects those that are most likely to read the whole cluster: a configured kubeconfig, the
+// service account in a pod, and otherwise those of an administrator.
+func Credentials(kubeconfig string) kube.Options {
+	return kube.Options{Kubeconfig: kubeconfig, ServiceAccount: kubeconfig == "" && kube.HasServiceAccount(), Admin: true}
+}
+
 // New connects to nothing. kubeconfig may be empty. The error wraps check.ErrAbsent if there are no credentials.
 func New(env *check.Env, job, kubeconfig string, rights ...Right) (*Asker, error) {
-	connection, err := Connect(env, kubeconfig)
+	api, err := env.Kubernetes(Credentials(kubeconfig))
 	if err != nil {
 		return nil, err
 	}
-	return &Asker{Connection: connection, job: job, rights: rights}, nil
+	return &Asker{API: api, env: env, job: job, rights: rights}, nil
 }
 
 // Turn returns a client if this agent asks in this run, and nil otherwise. Each run has to call it.
@@ -70,7 +78,7 @@ func (a *Asker) Turn(ctx context.Context, r *check.Report) (*kube.Client, error)
 	if isNew || !isFirst(a.env.Node, others) {
 		return nil, nil
 	}
-	return a.Client(ctx), nil
+	return a.API, nil
 }
 
 // Done takes the outcome of a turn. An agent that fails repeatedly is no candidate until its rights are confirmed again.
@@ -90,7 +98,7 @@ func (a *Asker) Done(r *check.Report, err error) {
 
 // apply makes this agent a candidate if it has the rights.
 func (a *Asker) apply(ctx context.Context, now time.Time) {
-	a.reviewErr = review(ctx, a.Client(ctx), a.rights)
+	a.reviewErr = review(ctx, a.API, a.rights)
 	switch {
 	case a.reviewErr == nil:
 		a.since = now

@@ -48,16 +48,7 @@ func (s *settings) Start(env *check.Env) (check.Run, error) {
 	env.Cleanup(transport.CloseIdleConnections)
 	c := &checker{settings: *s, env: env, client: client}
 	c.hasKubeconfig = len(env.Files.Kubeconfigs(s.component.Program).Component) > 0
-	c.api, c.apiErr = kube.New(kube.Options{
-		Kubeconfig: s.Kubeconfig,
-		Program:    s.component.Program,
-		Admin:      true,
-		Files:      env.Files,
-		Logger:     env.Logger,
-	})
-	if c.api != nil {
-		env.Cleanup(c.api.Close)
-	}
+	c.api, c.apiErr = env.Kubernetes(kube.Options{Kubeconfig: s.Kubeconfig, Program: s.component.Program, Admin: true})
 	return c.run, nil
 }
 

@@ -36,11 +36,10 @@ func (c *checker) hasWrongServer(ctx context.Context, now time.Time, err error) 
 
 func (c *checker) kubeletReachesServer(ctx context.Context) bool {
 	if c.server.kubelet == nil {
-		client, err := kube.Open("", c.env.Files, c.env.Logger)
+		client, err := c.env.Kubernetes(kube.Options{})
 		if err != nil {
 			return false
 		}
-		c.env.Cleanup(client.Close)
 		c.server.kubelet = client
 	}
 	return c.server.kubelet.Ping(ctx) == nil

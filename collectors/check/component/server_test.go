@@ -27,7 +27,6 @@ func TestWrongServer(t *testing.T) {
 	}
 	refused := &kube.Error{Form: fault.NotRunning}
 	expect("at the first refusal", 0, refused, false)
-	defer c.server.kubelet.Close()
 	expect("after a restart of the server", serverPatience, nil, false)
 	expect("at the next restart", time.Second, refused, false)
 	expect("when it keeps refusing", serverPatience, refused, true)
