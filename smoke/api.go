@@ -27,12 +27,10 @@ type resource struct{ groupVersion, name string }
 
 var (
 	namespaceResource = resource{"api/v1", "namespaces"}
-	nodeResource      = resource{"api/v1", "nodes"}
 	quotaResource     = resource{"api/v1", "resourcequotas"}
 	podResource       = resource{"api/v1", "pods"}
 	dryRunPodResource = resource{"api/v1", "pods?dryRun=All"}
 	serviceResource   = resource{"api/v1", "services"}
-	eventResource     = resource{"api/v1", "events"}
 	claimResource     = resource{"api/v1", "persistentvolumeclaims"}
 	jobResource       = resource{"apis/batch/v1", "jobs"}
 	policyResource    = resource{"apis/networking.k8s.io/v1", "networkpolicies"}
@@ -42,7 +40,7 @@ var (
 // resource if name is empty.
 func (r *run) request(ctx context.Context, method string, res resource, name string, body, into any) error {
 	path := "/" + res.groupVersion + "/namespaces/" + r.settings.Namespace + "/" + res.name
-	if res == nodeResource || res == namespaceResource {
+	if res == namespaceResource {
 		path = "/" + res.groupVersion + "/" + res.name
 	}
 	if name != "" {
@@ -51,10 +49,9 @@ func (r *run) request(ctx context.Context, method string, res resource, name str
 	return r.client.Call(ctx, method, path, body, into)
 }
 
-// listObjects reads the objects that a selector matches. selector is labelSelector or
-// fieldSelector.
-func (r *run) listObjects(ctx context.Context, res resource, selector, value string, into any) error {
-	query := url.Values{selector: {value}, "limit": {"500"}}
+// listObjects reads the objects that a label selector matches.
+func (r *run) listObjects(ctx context.Context, res resource, selector string, into any) error {
+	query := url.Values{"labelSelector": {selector}, "limit": {"500"}}
 	res.name += "?" + query.Encode()
 	return r.request(ctx, http.MethodGet, res, "", nil, into)
 }
@@ -107,7 +104,7 @@ func (r *run) listPods(ctx context.Context) error {
 	listCtx, cancel := context.WithTimeout(ctx, firstAnswerTimeout)
 	defer cancel()
 	var list corev1.PodList
-	err := r.listObjects(listCtx, podResource, "labelSelector", runLabel+"="+r.id, &list)
+	err := r.listObjects(listCtx, podResource, runLabel+"="+r.id, &list)
 	if err == nil {
 		r.pods = make(map[string]*corev1.Pod)
 		for i := range list.Items {

@@ -111,7 +111,7 @@ func (r *run) listRunObjects(ctx context.Context) ([]object, error) {
 	var objects []object
 	for _, res := range r.settings.createdResources() {
 		var list struct{ Items []object }
-		if err := r.listObjects(ctx, res, "labelSelector", runLabel, &list); err != nil {
+		if err := r.listObjects(ctx, res, runLabel, &list); err != nil {
 			return nil, err
 		}
 		for _, o := range list.Items {

@@ -3,12 +3,15 @@ package smoke
 import (
 	"context"
 	"fmt"
-	"net/http"
+	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -53,7 +56,7 @@ func (r *run) explainContainer(ctx context.Context, p *corev1.Pod) string {
 		return "the pod was rejected: " + p.Status.Reason + ", " + text.Clip(p.Status.Message, 300)
 	}
 	switch {
-	case state.Waiting != nil && isImageProblem(state.Waiting.Reason):
+	case state.Waiting != nil && kube.IsPullFailure(state.Waiting.Reason):
 		return fmt.Sprintf("the image %s is missing and cannot be pulled (%s: %s); %s",
 			r.settings.Image, state.Waiting.Reason, text.Clip(state.Waiting.Message, 250), importHint)
 	case state.Terminated != nil:
@@ -64,12 +67,18 @@ func (r *run) explainContainer(ctx context.Context, p *corev1.Pod) string {
 	}
 	warning, isPulling := r.readEvents(ctx, string(p.UID))
 	switch {
-	case isPulling || isImageProblem(warning):
+	case isPulling || namesPullFailure(warning):
 		return fmt.Sprintf("the image %s is missing, and was not pulled in time: %s; %s", r.settings.Image, warning, importHint)
 	case warning != "":
 		return "the container of " + p.Name + " does not start: " + warning
 	}
 	return "the container of " + p.Name + " does not start, and the runtime does not say why" + r.readNodeProblem(ctx, p.Spec.NodeName)
+}
+
+// namesPullFailure reports whether the message of an event has such a reason, as in "Error: ErrImagePull".
+func namesPullFailure(message string) bool {
+	words := strings.FieldsFunc(message, func(r rune) bool { return !unicode.IsLetter(r) })
+	return slices.ContainsFunc(words, kube.IsPullFailure)
 }
 
 // targetNode returns the only node that a pod of a run can be assigned to: see nodeAffinity.
@@ -87,12 +96,12 @@ func explanationContext(ctx context.Context) (context.Context, context.CancelFun
 // readNodeProblem returns a colon and why a node is not ready, as its kubelet reports it. It
 // returns "" if the node is ready or cannot be read.
 func (r *run) readNodeProblem(ctx context.Context, name string) string {
-	var node corev1.Node
-	if err := r.request(ctx, http.MethodGet, nodeResource, name, nil, &node); err != nil {
+	node, err := r.client.Node(ctx, name)
+	if err != nil {
 		return ""
 	}
-	ready := readyCondition(&node)
-	if ready == nil || ready.Status == corev1.ConditionTrue {
+	ready := kube.ReadyCondition(node)
+	if ready.Status == "" || ready.Status == corev1.ConditionTrue {
 		return ""
 	}
 	return ": " + text.Clip(ready.Message, 200)
@@ -101,27 +110,21 @@ func (r *run) readNodeProblem(ctx context.Context, name string) string {
 // readEvents returns the latest warning about an object, and whether an image is being pulled for
 // it. Both are empty if this user may not read events.
 func (r *run) readEvents(ctx context.Context, uid string) (warning string, isPulling bool) {
-	var list corev1.EventList
-	if r.listObjects(ctx, eventResource, "fieldSelector", "involvedObject.uid="+uid, &list) != nil {
+	events, err := r.client.EventsOf(ctx, r.settings.Namespace, uid)
+	if err != nil {
 		return "", false
 	}
-	var latest time.Time
 	pullStarted := false
 	pullEnded := false
-	for i := range list.Items {
-		event := &list.Items[i]
+	for i := range events {
+		event := &events[i]
 		switch event.Reason {
 		case "Pulling":
 			pullStarted = true
 		case "Pulled":
 			pullEnded = true
 		}
-		happened := event.LastTimestamp.Time
-		if happened.IsZero() {
-			happened = event.EventTime.Time
-		}
-		if event.Type == corev1.EventTypeWarning && !happened.Before(latest) {
-			latest = happened
+		if event.Type == corev1.EventTypeWarning {
 			warning = event.Reason + ", " + text.Clip(event.Message, 400)
 		}
 	}

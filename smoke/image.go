@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/containers"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 // pullPolicy returns the policy of the pods. The names under which Grapevine is loaded on nodes are never pulled,
@@ -64,5 +65,5 @@ func (r *run) preventForcedPull(ctx context.Context) verdict {
 // lacksLoadedImage reports whether a pod waits for an image that is not on its node and must not be pulled.
 func lacksLoadedImage(p *corev1.Pod) bool {
 	c := smokeContainer(p)
-	return c != nil && c.State.Waiting != nil && c.State.Waiting.Reason == "ErrImageNeverPull"
+	return c != nil && c.State.Waiting != nil && c.State.Waiting.Reason == kube.NeverPull
 }

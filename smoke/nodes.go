@@ -4,20 +4,15 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"net/url"
 	"runtime"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
-
-// nodePageSize limits the memory for each response: a node takes some 20 kB, and little of it is
-// kept.
-const nodePageSize = "50"
 
 // candidate is a node from which a run selects.
 type candidate struct {
@@ -80,21 +75,13 @@ func (r *run) reportCandidates(candidates []candidate) verdict {
 
 // listCandidates reads all nodes of the cluster, page by page.
 func (r *run) listCandidates(ctx context.Context) ([]candidate, error) {
-	var candidates []candidate
-	query := url.Values{"limit": {nodePageSize}, "continue": {""}}
+	nodes := kube.Nodes(func(node *corev1.Node) (candidate, bool) {
+		return candidate{name: node.Name, skipReason: findSkipReason(node), needsFormerImage: needsFormerImage(node)}, true
+	})
 	for {
-		var page corev1.NodeList
-		if err := r.client.Call(ctx, http.MethodGet, "/api/v1/nodes?"+query.Encode(), nil, &page); err != nil {
-			return nil, err
+		if isLast, err := nodes.ReadPage(ctx, r.client); isLast || err != nil {
+			return nodes.All(), err
 		}
-		for i := range page.Items {
-			node := &page.Items[i]
-			candidates = append(candidates, candidate{name: node.Name, skipReason: findSkipReason(node), needsFormerImage: needsFormerImage(node)})
-		}
-		if page.Continue == "" {
-			return candidates, nil
-		}
-		query.Set("continue", page.Continue)
 	}
 }
 
@@ -102,7 +89,7 @@ func (r *run) listCandidates(ctx context.Context) ([]candidate, error) {
 func findSkipReason(n *corev1.Node) string {
 	system := n.Status.NodeInfo.OperatingSystem
 	architecture := n.Status.NodeInfo.Architecture
-	ready := readyCondition(n)
+	ready := kube.ReadyCondition(n)
 	switch {
 	case system != "" && system != "linux":
 		return "running " + system
@@ -112,7 +99,7 @@ func findSkipReason(n *corev1.Node) string {
 		return "being removed"
 	case n.Spec.Unschedulable:
 		return "cordoned"
-	case ready == nil:
+	case ready.Status == "":
 		return "not ready"
 	case ready.Status != corev1.ConditionTrue:
 		return "not ready: " + text.Clip(ready.Message, 200)
@@ -123,15 +110,6 @@ func findSkipReason(n *corev1.Node) string {
 		}
 	}
 	return ""
-}
-
-func readyCondition(n *corev1.Node) *corev1.NodeCondition {
-	for i := range n.Status.Conditions {
-		if n.Status.Conditions[i].Type == corev1.NodeReady {
-			return &n.Status.Conditions[i]
-		}
-	}
-	return nil
 }
 
 // chooseNodes returns the nodes of a turn: two, or fewer if no more can be used.

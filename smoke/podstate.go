@@ -3,12 +3,12 @@ package smoke
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 // podCondition reports whether a pod has reached a state.
@@ -42,7 +42,7 @@ func hasFailed(p *corev1.Pod) bool {
 	if c == nil {
 		return false
 	}
-	lacksImage := c.State.Waiting != nil && isImageProblem(c.State.Waiting.Reason)
+	lacksImage := c.State.Waiting != nil && kube.IsPullFailure(c.State.Waiting.Reason)
 	return c.State.Terminated != nil || lacksImage
 }
 
@@ -55,14 +55,6 @@ func smokeContainer(p *corev1.Pod) *corev1.ContainerStatus {
 		}
 	}
 	return nil
-}
-
-var imageProblems = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "ImageInspectError"}
-
-// isImageProblem reports whether a text of the kubelet says that an image is missing and cannot
-// be pulled.
-func isImageProblem(text string) bool {
-	return slices.ContainsFunc(imageProblems, func(problem string) bool { return strings.Contains(text, problem) })
 }
 
 // podProgress is how far some pods are on the way to a state.

@@ -8,6 +8,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 const agentContainer = "agent"
@@ -101,10 +103,10 @@ func (a agent) failure() string {
 		}
 	}
 	waiting := cmp.Or(container.State.Waiting, &corev1.ContainerStateWaiting{})
-	switch waiting.Reason {
-	case "ErrImageNeverPull":
+	switch {
+	case waiting.Reason == kube.NeverPull:
 		return "the node does not have the image: run make deploy again"
-	case "ErrImagePull", "ImagePullBackOff":
+	case kube.IsDownloadFailure(waiting.Reason):
 		return "the node cannot pull the image; a private registry needs imagePullSecrets in VALUES=FILE: " + waiting.Message
 	}
 	return waiting.Message

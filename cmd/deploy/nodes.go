@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/klog/v2"
+
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 func (c *cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
@@ -20,12 +23,7 @@ func (c *cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
 
 // readiness is ConditionUnknown if the kubelet does not report, and ConditionFalse if it reports a problem.
 func readiness(node corev1.Node) corev1.ConditionStatus {
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.Status
-		}
-	}
-	return corev1.ConditionUnknown
+	return cmp.Or(kube.ReadyCondition(&node).Status, corev1.ConditionUnknown)
 }
 
 func isReady(node corev1.Node) bool { return readiness(node) == corev1.ConditionTrue }

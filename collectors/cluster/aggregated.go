@@ -41,7 +41,7 @@ func keepUnavailable(s *apiService) (apiService, bool) {
 }
 
 func (o *objects) checkAPIServices(ctx context.Context, r *report) {
-	services := o.apiServices.all()
+	services := o.apiServices.All()
 	unavailableAPIs.Set(r.Report, float64(len(services)))
 	slices.SortStableFunc(services, func(a, b apiService) int {
 		return b.available().LastTransitionTime.Compare(a.available().LastTransitionTime.Time)

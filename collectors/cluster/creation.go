@@ -76,7 +76,7 @@ func (o *objects) checkCreation(ctx context.Context, r *report) error {
 // findLacking returns the system workloads that have lacked pods for a while.
 func (o *objects) findLacking(now time.Time) (lacking []workload) {
 	since := map[string]time.Time{}
-	for _, w := range slices.Concat(o.daemonSets.all(), o.deployments.all()) {
+	for _, w := range slices.Concat(o.daemonSets.All(), o.deployments.All()) {
 		if !o.isSystem(w.Metadata.Namespace) || !w.lacksPods() {
 			continue
 		}

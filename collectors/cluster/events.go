@@ -1,9 +1,7 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -16,13 +14,12 @@ import (
 // eventLifetime is how long an event describes the present. Controllers retry after 17 minutes at the latest.
 const eventLifetime = 20 * time.Minute
 
-// eventCache has the events of objects, by UID. The API server reads all events of a namespace from etcd to find them, so
-// they are not fetched in each run.
+// eventCache has the events of objects, by UID. They are too expensive to fetch in each run.
 type eventCache map[string]fetchedEvents
 
 type fetchedEvents struct {
 	at    time.Time
-	Items []corev1.Event
+	items []corev1.Event
 }
 
 // newest returns the message of the last recent event that has one of the reasons, and "" if there is none.
@@ -30,21 +27,17 @@ func (c eventCache) newest(ctx context.Context, api *kube.Client, now time.Time,
 	maps.DeleteFunc(c, func(_ string, events fetchedEvents) bool { return now.Sub(events.at) > patience })
 	events, isKnown := c[uid]
 	if !isKnown {
-		path := fmt.Sprintf("/api/v1/namespaces/%s/events?limit=%d&fieldSelector=involvedObject.uid=%s", namespace, pageSize, uid)
-		if err := api.Get(ctx, path, &events); err != nil {
+		items, err := api.EventsOf(ctx, namespace, uid)
+		if err != nil {
 			return "", err
 		}
-		events.at = now
+		events = fetchedEvents{at: now, items: items}
 		c[uid] = events
 	}
-	message := ""
-	newest := now.Add(-eventLifetime)
-	for _, event := range events.Items {
-		at := cmp.Or(event.LastTimestamp.Time, event.EventTime.Time)
-		if slices.Contains(reasons, event.Reason) && at.After(newest) {
-			message = event.Message
-			newest = at
+	for _, event := range slices.Backward(events.items) {
+		if slices.Contains(reasons, event.Reason) && now.Sub(kube.LastSeen(&event)) < eventLifetime {
+			return event.Message, nil
 		}
 	}
-	return message, nil
+	return "", nil
 }

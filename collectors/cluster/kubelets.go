@@ -32,7 +32,7 @@ type kubelets struct {
 	api          *kube.Client
 	from         string   // this node
 	addressTypes []string // the preferred one first
-	nodes        mirror[corev1.Node, node]
+	nodes        kube.Mirror[corev1.Node, node]
 	paths        map[string]*kubeletPath // by node
 }
 
@@ -50,7 +50,7 @@ func newKubelets(api *kube.Client, from, addressTypes string) *kubelets {
 }
 
 func (k *kubelets) check(ctx context.Context, r *report) error {
-	if err := k.nodes.update(ctx, k.api); err != nil {
+	if err := k.nodes.Update(ctx, k.api); err != nil {
 		return err
 	}
 	due := k.choosePaths(r.Now())
@@ -82,7 +82,7 @@ func (k *kubelets) check(ctx context.Context, r *report) error {
 func (k *kubelets) choosePaths(now time.Time) []*kubeletPath {
 	paths := map[string]*kubeletPath{}
 	var failed, due []*kubeletPath
-	for _, n := range k.nodes.all() {
+	for _, n := range k.nodes.All() {
 		address := k.addressOf(n)
 		if address == "" || n.isFailing || now.Sub(n.created) < kubeletStartTime {
 			continue

@@ -45,11 +45,11 @@ func (l *leader) noteOutage(now time.Time) { l.excusedUntil = now.Add(reconnectT
 
 func (o *objects) checkLeaders(ctx context.Context, r *report) error {
 	var pod, deployment string
-	if unseen := podsWhere(o.pods.all(), func(p waitingPod) bool { return p.isUnseen }); len(unseen) > 0 && o.pods.isCurrent() {
+	if unseen := podsWhere(o.pods.All(), func(p waitingPod) bool { return p.isUnseen }); len(unseen) > 0 && o.pods.IsCurrent() {
 		pod = unseen[0].String()
 	}
-	for _, w := range o.deployments.all() {
-		if w.isUnseen() && o.deployments.isCurrent() {
+	for _, w := range o.deployments.All() {
+		if w.isUnseen() && o.deployments.IsCurrent() {
 			deployment = w.String()
 		}
 	}

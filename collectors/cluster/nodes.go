@@ -5,6 +5,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 // node is what the check keeps of a Node.
@@ -29,8 +31,8 @@ var (
 	}
 )
 
-func newNodeMirror() mirror[corev1.Node, node] {
-	return mirror[corev1.Node, node]{path: "/api/v1/nodes", summarize: summarizeNode}
+func newNodeMirror() kube.Mirror[corev1.Node, node] {
+	return kube.Mirror[corev1.Node, node]{List: kube.Nodes(summarizeNode)}
 }
 
 func summarizeNode(object *corev1.Node) (node, bool) {
@@ -53,8 +55,7 @@ func summarizeNode(object *corev1.Node) (node, bool) {
 			n.barriers = append(n.barriers, taint)
 		}
 	}
-	isVirtual := object.Labels["type"] == "virtual-kubelet" || object.Labels["type"] == "kwok"
-	return n, !isVirtual && object.DeletionTimestamp == nil
+	return n, !kube.IsVirtual(object) && object.DeletionTimestamp == nil
 }
 
 // commonBarriers returns the taints that all workers have. To cordon the only worker is maintenance.

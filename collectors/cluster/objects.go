@@ -19,6 +19,7 @@ import (
 const (
 	objectsSubject = "objects"
 	objectsName    = "the objects of the cluster"
+	maxKept        = 10_000 // summaries in one mirror
 )
 
 // objects is what the one agent knows that asks for the cluster.
@@ -26,11 +27,11 @@ type objects struct {
 	api        *kube.Client
 	namespaces []string // of system pods
 
-	pods        mirror[corev1.Pod, waitingPod]
-	nodes       mirror[corev1.Node, node]
-	deployments mirror[workload, workload]
-	daemonSets  mirror[workload, workload]
-	apiServices mirror[apiService, apiService]
+	pods        kube.Mirror[corev1.Pod, waitingPod]
+	nodes       kube.Mirror[corev1.Node, node]
+	deployments kube.Mirror[workload, workload]
+	daemonSets  kube.Mirror[workload, workload]
+	apiServices kube.Mirror[apiService, apiService]
 
 	scheduler, controllers leader
 	lackingSince           map[string]time.Time // by the UID of each system workload that lacks pods
@@ -42,32 +43,29 @@ func newObjects(api *kube.Client, namespaces []string) *objects {
 		api:         api,
 		namespaces:  namespaces,
 		nodes:       newNodeMirror(),
-		apiServices: mirror[apiService, apiService]{path: "/apis/apiregistration.k8s.io/v1/apiservices", summarize: keepUnavailable},
 		scheduler:   newLeader(api, "kube-scheduler", fault.SchedulerKind, "the new pod"),
 		controllers: newLeader(api, "kube-controller-manager", fault.ControllerManagerKind, "the changed Deployment"),
 		events:      eventCache{},
 	}
-	o.pods = mirror[corev1.Pod, waitingPod]{
-		path:      "/api/v1/pods",
-		selector:  "spec.nodeName=,status.phase=Pending",
-		summarize: summarizePod,
-		onChange: func(change watch.EventType, pod *corev1.Pod) {
-			wasScheduled := change == watch.Deleted
-			o.scheduler.noteWork(wasScheduled || scheduledCondition(pod).Reason == corev1.PodReasonUnschedulable)
-		},
+	o.pods = newMirror("/api/v1/pods", summarizePod)
+	o.pods.Selector = "spec.nodeName=,status.phase=Pending"
+	o.pods.OnChange = func(change watch.EventType, pod *corev1.Pod) {
+		wasScheduled := change == watch.Deleted
+		o.scheduler.noteWork(wasScheduled || scheduledCondition(pod).Reason == corev1.PodReasonUnschedulable)
 	}
-	o.deployments = mirror[workload, workload]{
-		path:      "/apis/apps/v1/deployments",
-		summarize: func(w *workload) (workload, bool) { return *w, o.isSystem(w.Metadata.Namespace) || w.isUnseen() },
-		onChange: func(change watch.EventType, w *workload) {
-			o.controllers.noteWork(change == watch.Modified && !w.isUnseen())
-		},
+	o.deployments = newMirror("/apis/apps/v1/deployments", func(w *workload) (workload, bool) {
+		return *w, o.isSystem(w.Metadata.Namespace) || w.isUnseen()
+	})
+	o.deployments.OnChange = func(change watch.EventType, w *workload) {
+		o.controllers.noteWork(change == watch.Modified && !w.isUnseen())
 	}
-	o.daemonSets = mirror[workload, workload]{
-		path:      "/apis/apps/v1/daemonsets",
-		summarize: func(w *workload) (workload, bool) { return *w, o.isSystem(w.Metadata.Namespace) },
-	}
+	o.daemonSets = newMirror("/apis/apps/v1/daemonsets", func(w *workload) (workload, bool) { return *w, o.isSystem(w.Metadata.Namespace) })
+	o.apiServices = newMirror("/apis/apiregistration.k8s.io/v1/apiservices", keepUnavailable)
 	return o
+}
+
+func newMirror[Object, Summary any](path string, summarize func(*Object) (Summary, bool)) kube.Mirror[Object, Summary] {
+	return kube.Mirror[Object, Summary]{List: kube.List[Object, Summary]{Path: path, Limit: maxKept, Summarize: summarize}}
 }
 
 func (o *objects) isSystem(namespace string) bool { return slices.Contains(o.namespaces, namespace) }
@@ -78,7 +76,7 @@ func (o *objects) check(ctx context.Context, r *report) error {
 		o.controllers.noteOutage(r.Now())
 		return err
 	}
-	if len(o.pods.kept) == maxKept {
+	if o.pods.IsFull() {
 		r.LeavesOut("pending pods", maxKept)
 	}
 	o.checkAPIServices(ctx, r)
@@ -87,7 +85,7 @@ func (o *objects) check(ctx context.Context, r *report) error {
 
 func (o *objects) update(ctx context.Context) error {
 	updates := []func(context.Context, *kube.Client) error{
-		o.pods.update, o.nodes.update, o.deployments.update, o.daemonSets.update, o.apiServices.update,
+		o.pods.Update, o.nodes.Update, o.deployments.Update, o.daemonSets.Update, o.apiServices.Update,
 	}
 	errs := make([]error, len(updates))
 	var parallel check.Parallel

@@ -32,14 +32,14 @@ type shortage struct {
 }
 
 func (o *objects) checkScheduling(ctx context.Context, r *report) error {
-	if o.pods.kept == nil || o.nodes.kept == nil || o.deployments.kept == nil {
+	if o.pods.Kept == nil || o.nodes.Kept == nil || o.deployments.Kept == nil {
 		r.Pending()
 		return nil
 	}
-	pods := podsWhere(o.pods.all(), func(p waitingPod) bool { return !p.isUnseen && r.Now().Sub(p.since) >= patience })
+	pods := podsWhere(o.pods.All(), func(p waitingPod) bool { return !p.isUnseen && r.Now().Sub(p.since) >= patience })
 	slices.SortStableFunc(pods, func(a, b waitingPod) int { return b.since.Compare(a.since) })
 	unschedulablePods.Set(r.Report, float64(len(pods)))
-	nodes := o.nodes.all()
+	nodes := o.nodes.All()
 	found := cmp.Or(findClosedNodes(pods, nodes), findCommonReason(pods), o.findSystemPods(pods))
 	if found == nil {
 		r.about(fault.SchedulingKind, "scheduling", "pods")
@@ -112,7 +112,7 @@ func findCommonReason(pods []waitingPod) *shortage {
 // findSystemPods finds system pods, except the spare replicas of a Deployment that is available.
 func (o *objects) findSystemPods(pods []waitingPod) *shortage {
 	system := podsWhere(pods, func(p waitingPod) bool {
-		return o.isSystem(p.namespace) && o.deployments.kept[p.namespace+"/"+p.deployment].Status.AvailableReplicas == 0
+		return o.isSystem(p.namespace) && o.deployments.Kept[p.namespace+"/"+p.deployment].Status.AvailableReplicas == 0
 	})
 	if len(system) == 0 {
 		return nil

@@ -61,7 +61,7 @@ func findWebhooks(ctx context.Context, api *kube.Client, names []string) (map[st
 	for _, kind := range configurationKinds {
 		var list struct {
 			Items []struct {
-				identity
+				Metadata struct{ Name string }
 				Webhooks []webhook
 			}
 		}

@@ -2,7 +2,6 @@ package kubelet
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -53,20 +52,18 @@ func (c *checker) checkNode(ctx context.Context, r *check.Report) {
 // readNode reads the node object at its own interval, in each run while the node is not ready, and when the
 // watch has seen a cordon.
 func (c *checker) readNode(ctx context.Context, now time.Time) error {
-	ready := slices.ContainsFunc(c.node.Status.Conditions, func(condition corev1.NodeCondition) bool {
-		return condition.Type == corev1.NodeReady && condition.Status == corev1.ConditionTrue
-	})
+	ready := kube.ReadyCondition(&c.node).Status == corev1.ConditionTrue
 	isRecent := now.Sub(c.readAt) <= c.NodeInterval-c.Interval/2
 	missesCordon := c.cordon.isSeen.Load() && !isCordoned(&c.node)
 	if ready && isRecent && !missesCordon {
 		return nil
 	}
-	var node corev1.Node
-	if err := c.api.Get(ctx, "/api/v1/nodes/"+c.nodeName, &node); err != nil {
+	node, err := c.api.Node(ctx, c.nodeName)
+	if err != nil {
 		return err
 	}
-	c.node = node
-	c.isMarkedForRemoval.Store(kube.IsMarkedForRemoval(&node))
+	c.node = *node
+	c.isMarkedForRemoval.Store(kube.IsMarkedForRemoval(node))
 	c.readAt = now
 	return nil
 }

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -30,20 +32,25 @@ type comparison struct {
 	members Members
 	logger  log.Logger
 
-	list          nodeList
+	list          kube.List[corev1.Node, node]
+	listedAt      time.Time
 	nodeOf        map[string]string    // the Nodes of those members that certainly have had one
 	askedAt       map[string]time.Time // by silent member
 	notReadySince map[string]time.Time // by Node without an agent
 }
 
-func (c *comparison) run(ctx context.Context, api getter, r *check.Report) error {
+func newComparison(members Members, logger log.Logger) *comparison {
+	return &comparison{members: members, logger: logger, list: kube.Nodes(summarizeNode)}
+}
+
+func (c *comparison) run(ctx context.Context, api nodeReader, r *check.Report) error {
 	view := c.members.View()
 	c.identify(view.Nodes)
 	err := c.forgetRemoved(ctx, api, view.Nodes, r.Now())
 	if err == nil {
-		err = c.list.refresh(ctx, api, r.Now())
+		err = c.refreshList(ctx, api, r.Now())
 	}
-	if c.list.nodes != nil {
+	if c.list.Kept != nil && !c.list.IsFull() {
 		c.report(r, c.withoutAgent(view.Nodes))
 	}
 	return err
@@ -56,7 +63,7 @@ func (c *comparison) identify(members []clusterview.Node) {
 	for i := range members {
 		member := &members[i]
 		name := cmp.Or(member.KubernetesName(), c.nodeOf[member.Name])
-		namesake := c.list.nodes[strings.ToLower(member.Name)]
+		namesake := c.list.Kept[strings.ToLower(member.Name)]
 		if name == "" && slices.Contains(namesake.addresses, addressOf(member)) {
 			name = namesake.name
 		}
@@ -84,7 +91,7 @@ func (c *comparison) withoutAgent(members []clusterview.Node) (nodes []node) {
 		likely[withoutDomain(member.Name)] = true
 		likely[addressOf(member)] = true
 	}
-	for name, n := range c.list.nodes {
+	for name, n := range c.list.Kept {
 		hasAddress := slices.ContainsFunc(n.addresses, func(address string) bool { return likely[address] })
 		if !certain[name] && !likely[withoutDomain(name)] && !hasAddress {
 			nodes = append(nodes, n)
@@ -112,7 +119,7 @@ func (c *comparison) report(r *check.Report, nodes []node) {
 	subject := r.About(nodesJob, "").Of(fault.UncheckedNodeKind)
 	switch names := c.longNotReady(nodes, r.Now()); len(names) {
 	case 0:
-		subject.Note("%d of %d Nodes have an agent", len(c.list.nodes)-len(nodes), len(c.list.nodes))
+		subject.Note("%d of %d Nodes have an agent", len(c.list.Kept)-len(nodes), len(c.list.Kept))
 	case 1:
 		subject.Warning("%s is not ready and has no agent", names[0]).Breaks(fault.Nothing)
 	default:
@@ -124,11 +131,11 @@ func (c *comparison) report(r *check.Report, nodes []node) {
 func (c *comparison) longNotReady(nodes []node, now time.Time) (names []string) {
 	since := map[string]time.Time{}
 	for _, n := range nodes {
-		if n.state != notReady {
+		if n.state != kube.NotReady {
 			continue
 		}
 		since[n.name] = cmp.Or(c.notReadySince[n.name], now)
-		if c.list.listedAt.Sub(since[n.name]) >= notReadyGrace {
+		if c.listedAt.Sub(since[n.name]) >= notReadyGrace {
 			names = append(names, n.name)
 		}
 	}

@@ -1,7 +1,10 @@
 package meshhealth
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -25,7 +28,7 @@ import (
 
 // cluster is a mesh and an API server in virtual time.
 type cluster struct {
-	comparison
+	*comparison
 	now      time.Time
 	agents   map[string]*clusterview.Node
 	nodes    map[string]*corev1.Node
@@ -37,7 +40,7 @@ type cluster struct {
 // newCluster has the node "first", with an agent.
 func newCluster() *cluster {
 	c := &cluster{now: time.Now(), agents: map[string]*clusterview.Node{}, nodes: map[string]*corev1.Node{}}
-	c.comparison = comparison{members: c, logger: log.NewNopLogger()}
+	c.comparison = newComparison(c, log.NewNopLogger())
 	c.addNode("first", corev1.ConditionTrue)
 	c.addAgent("first", "first")
 	return c
@@ -74,26 +77,28 @@ func (c *cluster) Get(_ context.Context, path string, into any) error {
 	if c.failure != 0 {
 		return kube.CheckResponse(&probe.Answer{Code: c.failure}, path)
 	}
-	if list, isList := into.(*corev1.NodeList); isList {
-		query, _ := url.ParseQuery(strings.TrimPrefix(path, "/api/v1/nodes?"))
-		limit, _ := strconv.Atoi(query.Get("limit"))
-		for _, name := range slices.Sorted(maps.Keys(c.nodes)) {
-			if len(list.Items) == limit {
-				list.Continue = name
-				break
-			}
-			if name >= query.Get("continue") {
-				list.Items = append(list.Items, *c.nodes[name])
-			}
+	var list corev1.NodeList
+	query, _ := url.ParseQuery(strings.TrimPrefix(path, "/api/v1/nodes?"))
+	limit, _ := strconv.Atoi(query.Get("limit"))
+	for _, name := range slices.Sorted(maps.Keys(c.nodes)) {
+		if len(list.Items) == limit {
+			list.Continue = name
+			break
 		}
-		return nil
+		if name >= query.Get("continue") {
+			list.Items = append(list.Items, *c.nodes[name])
+		}
 	}
-	n := c.nodes[strings.TrimPrefix(path, "/api/v1/nodes/")]
-	if n == nil {
-		return kube.CheckResponse(&probe.Answer{Code: http.StatusNotFound}, path)
+	content, err := json.Marshal(list)
+	return errors.Join(err, json.Unmarshal(content, into))
+}
+
+func (c *cluster) Node(_ context.Context, name string) (*corev1.Node, error) {
+	c.requests++
+	if c.failure != 0 || c.nodes[name] == nil {
+		return nil, kube.CheckResponse(&probe.Answer{Code: cmp.Or(c.failure, http.StatusNotFound)}, name)
 	}
-	*into.(*corev1.Node) = *n
-	return nil
+	return c.nodes[name], nil
 }
 
 // runFor returns the last report.

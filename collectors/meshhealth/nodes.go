@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 // nodesJob is the name of the comparison with the Nodes of Kubernetes, and the subject of its result.
@@ -26,9 +28,10 @@ type Members interface {
 	Forget(node string) error
 }
 
-// getter reads from the API server.
-type getter interface {
-	Get(ctx context.Context, path string, into any) error
+// nodeReader reads from the API server, as kube.Client does.
+type nodeReader interface {
+	kube.Getter
+	Node(ctx context.Context, name string) (*corev1.Node, error)
 }
 
 type nodesSettings struct {
@@ -90,7 +93,7 @@ func (c *candidate) takeTurn(ctx context.Context, r *check.Report) (err error) {
 		return err
 	}
 	if c.comparison == nil {
-		c.comparison = &comparison{members: c.members, logger: c.env.Logger}
+		c.comparison = newComparison(c.members, c.env.Logger)
 	}
 	err = c.comparison.run(ctx, api, r)
 	c.asker.Done(r, err)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestComparisonWithRealAPIServer(t *testing.T) {
+	const pageSize = 100 // of lists
 	server := real.NeedAPIServer(t, real.APIServerOptions{})
 	c := newCluster()
 	c.addAgent("deleted", "deleted").Up = false

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/url"
 	"slices"
 	"time"
 
@@ -31,7 +30,7 @@ var errOtherCluster = errors.New("the API server does not have the Nodes of runn
 
 // forgetRemoved forgets the silent members whose Nodes are deleted or marked for removal. It never decides by
 // the list, which may be older than a Node.
-func (c *comparison) forgetRemoved(ctx context.Context, api getter, members []clusterview.Node, now time.Time) error {
+func (c *comparison) forgetRemoved(ctx context.Context, api nodeReader, members []clusterview.Node, now time.Time) error {
 	due := c.dueLookups(members, now)
 	if len(due) == 0 {
 		return nil
@@ -52,7 +51,7 @@ func (c *comparison) forgetRemoved(ctx context.Context, api getter, members []cl
 		if c.members.Forget(member) != nil {
 			continue // its last frame is still valid, or it is back
 		}
-		delete(c.list.nodes, name)
+		delete(c.list.Kept, name)
 		_ = level.Info(c.logger).Log("msg", "forgot a silent node whose Node is deleted or marked for removal", "node", member)
 	}
 	return nil
@@ -78,7 +77,7 @@ func (c *comparison) dueLookups(members []clusterview.Node, now time.Time) (due 
 
 // recognizeCluster returns nil if the API server has the Node of a running member. Otherwise "not found" proves
 // nothing: a proxy may answer that to each request, or etcd may have lost its data.
-func (c *comparison) recognizeCluster(ctx context.Context, api getter, members []clusterview.Node) error {
+func (c *comparison) recognizeCluster(ctx context.Context, api nodeReader, members []clusterview.Node) error {
 	var witnesses []string
 	for i := range members {
 		if name := c.nodeOf[members[i].Name]; name != "" && members[i].Up {
@@ -95,9 +94,8 @@ func (c *comparison) recognizeCluster(ctx context.Context, api getter, members [
 	return errOtherCluster
 }
 
-func readNode(ctx context.Context, api getter, name string) (object *corev1.Node, exists bool, err error) {
-	object = &corev1.Node{}
-	err = api.Get(ctx, "/api/v1/nodes/"+url.PathEscape(name), object)
+func readNode(ctx context.Context, api nodeReader, name string) (object *corev1.Node, exists bool, err error) {
+	object, err = api.Node(ctx, name)
 	if apierrors.IsNotFound(err) {
 		return nil, false, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -70,11 +71,8 @@ func judgePod(now time.Time, pod *corev1.Pod, lastError string, notReady check.L
 	return state, nil
 }
 
-// Reasons of waiting containers that do not go away by themselves.
-var (
-	imageReasons  = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "ImageInspectError", "RegistryUnavailable", "SignatureValidationFailed"}
-	createReasons = []string{"CreateContainerConfigError", "CreateContainerError", "RunContainerError", "PostStartHookError", "StartError"}
-)
+// createReasons are those of a waiting container that has its image, and does not start by itself.
+var createReasons = []string{"CreateContainerConfigError", "CreateContainerError", "RunContainerError", "PostStartHookError", "StartError"}
 
 // findWaitingProblem returns why a container waits if it will not start without help.
 func findWaitingProblem(container corev1.ContainerStatus, lastError string) *problem {
@@ -88,7 +86,7 @@ func findWaitingProblem(container corev1.ContainerStatus, lastError string) *pro
 		return &problem{status.Reason, func(s *check.Subject) *check.Finding {
 			return s.Critical("crashes repeatedly: container %s, %s%s", container.Name, text.Plural(int(container.RestartCount), "restart"), describeLastExit(container)).Is(fault.Crashes)
 		}}
-	case slices.Contains(imageReasons, status.Reason):
+	case kube.IsPullFailure(status.Reason):
 		failure = "cannot pull an image"
 	case slices.Contains(createReasons, status.Reason):
 		failure = "cannot start a container"

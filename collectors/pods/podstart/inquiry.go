@@ -3,8 +3,6 @@ package podstart
 import (
 	"cmp"
 	"context"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 const (
@@ -44,7 +43,7 @@ func (e event) isVolumeFailure() bool {
 // inquiry is what the API server has said about a waiting pod.
 type inquiry struct {
 	event        event
-	eventsDenied bool // as they are to a kubelet
+	eventsDenied bool // as they are to a kubelet without a service account
 	volumes      []volume
 	next         time.Time
 }
@@ -62,11 +61,11 @@ func (t *Tracker) inquire(ctx context.Context, now time.Time, pods group) error 
 	ctx, cancel := check.Part(ctx, 0.9)
 	defer cancel()
 	// This request also fails if etcd has no quorum, which the watch does not notice.
-	var node corev1.Node
-	if _, err := t.get(ctx, "/api/v1/nodes/"+t.Node, &node); err != nil {
+	node, err := t.API.Node(ctx, t.Node)
+	if isFailure(err) {
 		return err
 	}
-	t.node = node
+	t.node = *cmp.Or(node, &corev1.Node{})
 	slices.SortStableFunc(due, func(a, b *waitingPod) int { return a.next.Compare(b.next) })
 	for _, p := range due[:min(len(due), maxInquiries)] {
 		// If the details cannot be read now, the pod is judged by what is known, and stays due.
@@ -77,35 +76,33 @@ func (t *Tracker) inquire(ctx context.Context, now time.Time, pods group) error 
 	return nil
 }
 
+// isFailure is false if an object is only missing or forbidden.
+func isFailure(err error) bool {
+	return err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err)
+}
+
 // get reads an object. It is no error if that is missing or forbidden.
 func (t *Tracker) get(ctx context.Context, path string, into any) (found bool, err error) {
-	err = t.API.Call(ctx, http.MethodGet, path, nil, into)
-	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
-		return false, nil
+	err = t.API.Get(ctx, path, into)
+	if isFailure(err) {
+		return false, err
 	}
-	return err == nil, err
+	return err == nil, nil
 }
 
 func (t *Tracker) readEvents(ctx context.Context, p *waitingPod) error {
 	if p.eventsDenied || p.stage == noStatus {
 		return nil
 	}
-	query := url.Values{"fieldSelector": {"involvedObject.uid=" + LocalUID(p.Pod)}, "limit": {"100"}}
-	var list corev1.EventList
-	found, err := t.get(ctx, "/api/v1/namespaces/"+p.Namespace+"/events?"+query.Encode(), &list)
-	if err != nil {
+	events, err := t.API.EventsOf(ctx, p.Namespace, LocalUID(p.Pod))
+	if isFailure(err) {
 		return err
 	}
-	p.eventsDenied = !found
-	slices.SortStableFunc(list.Items, func(a, b corev1.Event) int { return lastSeen(&a).Compare(lastSeen(&b)) })
-	for i := range list.Items {
-		p.recordEvent(&list.Items[i])
+	p.eventsDenied = err != nil
+	for i := range events {
+		p.recordEvent(&events[i])
 	}
 	return nil
-}
-
-func lastSeen(e *corev1.Event) time.Time {
-	return cmp.Or(e.LastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
 }
 
 func (p *waitingPod) recordEvent(e *corev1.Event) {
@@ -116,7 +113,7 @@ func (p *waitingPod) recordEvent(e *corev1.Event) {
 		return
 	}
 	// The general timeout would hide the error of the driver.
-	if lastSeen(e).Before(p.since) || generalMountError.MatchString(e.Message) {
+	if kube.LastSeen(e).Before(p.since) || generalMountError.MatchString(e.Message) {
 		return
 	}
 	switch e.Reason {

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 // stage is where a pod is on its way to running.
@@ -71,14 +72,18 @@ func findCondition(pod *corev1.Pod, name corev1.PodConditionType) *corev1.PodCon
 }
 
 func findFailedPull(pod *corev1.Pod) *corev1.ContainerStatus {
-	return findWaiting(pod, "ErrImagePull", pullBackOff, "RegistryUnavailable")
+	return findWaitingFunc(pod, kube.IsDownloadFailure)
 }
 
 // findWaiting returns the first container that waits for one of these reasons, or nil.
 func findWaiting(pod *corev1.Pod, reasons ...string) *corev1.ContainerStatus {
+	return findWaitingFunc(pod, func(reason string) bool { return slices.Contains(reasons, reason) })
+}
+
+func findWaitingFunc(pod *corev1.Pod, matches func(reason string) bool) *corev1.ContainerStatus {
 	for _, containers := range [][]corev1.ContainerStatus{pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses} {
 		for i := range containers {
-			if waiting := containers[i].State.Waiting; waiting != nil && slices.Contains(reasons, waiting.Reason) {
+			if waiting := containers[i].State.Waiting; waiting != nil && matches(waiting.Reason) {
 				return &containers[i]
 			}
 		}

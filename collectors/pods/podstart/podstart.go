@@ -15,6 +15,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
 )
@@ -33,7 +34,9 @@ const (
 
 // API sends requests to the API server, as kube.Client does.
 type API interface {
-	Call(ctx context.Context, method, path string, body, into any) error
+	kube.Getter
+	Node(ctx context.Context, name string) (*corev1.Node, error)
+	EventsOf(ctx context.Context, namespace, uid string) ([]corev1.Event, error)
 }
 
 // Tracker follows the waiting pods of one node from run to run.
@@ -154,9 +157,8 @@ func (p *waitingPod) mayWaitForNode() bool {
 }
 
 func (t *Tracker) hasJustBecomeReady(now time.Time) bool {
-	return slices.ContainsFunc(t.node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue && now.Sub(c.LastTransitionTime.Time) < t.Patience
-	})
+	ready := kube.ReadyCondition(&t.node)
+	return ready.Status == corev1.ConditionTrue && now.Sub(ready.LastTransitionTime.Time) < t.Patience
 }
 
 // group is pods that wait for the same thing, the newest first.

@@ -19,6 +19,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
 	"github.com/grapevine-mesh/grapevine/test/try"
@@ -47,7 +48,18 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-func (s *scene) Call(_ context.Context, _, path string, _, into any) error {
+func (s *scene) Node(ctx context.Context, name string) (node *corev1.Node, err error) {
+	err = s.Get(ctx, "/nodes/"+name, &node)
+	return node, err
+}
+
+func (s *scene) EventsOf(ctx context.Context, _, uid string) ([]corev1.Event, error) {
+	var list corev1.EventList
+	err := s.Get(ctx, "/events?"+uid, &list)
+	return list.Items, err
+}
+
+func (s *scene) Get(_ context.Context, path string, into any) error {
 	s.requests++
 	if s.apiErr != nil {
 		return s.apiErr
@@ -183,7 +195,7 @@ func TestBackoffKeepsTheError(t *testing.T) {
 	s := newScene(t)
 	pod := s.addPull("web", "429 Too Many Requests")
 	first := s.expect("critical registry")
-	*findFailedPull(pod).State.Waiting = corev1.ContainerStateWaiting{Reason: pullBackOff, Message: `Back-off pulling image "web"`}
+	*findFailedPull(pod).State.Waiting = corev1.ContainerStateWaiting{Reason: kube.PullBackOff, Message: `Back-off pulling image "web"`}
 	s.expect(first)
 }
 

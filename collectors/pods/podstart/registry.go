@@ -10,9 +10,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
-
-const pullBackOff = "ImagePullBackOff"
 
 // pullErrorOf is empty if the status has no error. Before Kubernetes 1.32 it has none during the backoff.
 func pullErrorOf(pod *corev1.Pod) string {
@@ -21,7 +20,7 @@ func pullErrorOf(pod *corev1.Pod) string {
 		return ""
 	}
 	waiting := container.State.Waiting
-	if waiting.Reason != pullBackOff {
+	if waiting.Reason != kube.PullBackOff {
 		return waiting.Message
 	}
 	_, message, _ := strings.Cut(waiting.Message, `": `)

@@ -1,0 +1,110 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
+)
+
+// pagedServer has a Node for each letter, and one on each page. Its watches report no change.
+type pagedServer struct {
+	mu       sync.Mutex
+	names    string
+	failure  int // the status of the next response; 0: none
+	requests int
+}
+
+func (s *pagedServer) serve(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.requests++
+	switch {
+	case s.failure != 0:
+		w.WriteHeader(s.failure)
+		s.failure = 0
+	case r.FormValue("watch") == "":
+		i, _ := strconv.Atoi(r.FormValue("continue"))
+		next := ""
+		if i+1 < len(s.names) {
+			next = strconv.Itoa(i + 1)
+		}
+		fmt.Fprintf(w, `{"metadata": {"resourceVersion": "1", "continue": %q}, "items": [{"metadata": {"name": "%c"}}]}`, next, s.names[i])
+	}
+}
+
+// set returns the number of requests since its last call.
+func (s *pagedServer) set(names string, failure int) (requests int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.names = names
+	s.failure = failure
+	requests = s.requests
+	s.requests = 0
+	return requests
+}
+
+func nodeNames() List[corev1.Node, string] {
+	return Nodes(func(node *corev1.Node) (string, bool) { return node.Name, true })
+}
+
+func TestListAfterAnError(t *testing.T) {
+	for code, want := range map[int]string{
+		http.StatusGone:               "xy",
+		http.StatusBadRequest:         "xy",
+		http.StatusServiceUnavailable: "ay",
+	} {
+		server := &pagedServer{names: "ab"}
+		client := openServer(t, server.serve)
+		list := nodeNames()
+		if isLast, err := list.ReadPage(t.Context(), client); isLast || err != nil || list.Kept != nil {
+			t.Fatalf("the first page: %v, %v, %v", isLast, err, list.Kept)
+		}
+		server.set("xy", code)
+		for isLast := false; !isLast; {
+			isLast, _ = list.ReadPage(t.Context(), client)
+		}
+		if got := strings.Join(list.All(), ""); got != want {
+			t.Errorf("after %d: got %s, want %s", code, got, want)
+		}
+	}
+}
+
+func TestMirror(t *testing.T) {
+	const alphabet = "abcdefghijklmnopqrstuvwxyz"
+	server := &pagedServer{names: alphabet}
+	client := openServer(t, server.serve)
+	mirror := Mirror[corev1.Node, string]{List: nodeNames()}
+	mirror.Limit = 3
+	expect := func(when string, updates int, want string) {
+		t.Helper()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		for range updates {
+			try.Must(t, mirror.Update(ctx, client))
+		}
+		if got := strings.Join(mirror.All(), ""); got != want || mirror.IsFull() != (len(want) == 3) || mirror.IsCurrent() != (want != "") {
+			t.Errorf("%s: got %q, want %q; full: %v, current: %v", when, got, want, mirror.IsFull(), mirror.IsCurrent())
+		}
+	}
+	expect("in a long list", 1, "")
+	expect("at its end", 1, "abc")
+
+	server.set("x", 0) // as after a restore of etcd
+	expect("while the watches miss a change", maxWatches, "abc")
+	expect("after the next list", 1, "x")
+	expect("after the next watch", 1, "x")
+
+	if requests := server.set("y", http.StatusGone); requests != maxWatches+2 {
+		t.Errorf("%d requests", requests)
+	}
+	expect("when the version is too old", 1, "y")
+}
