@@ -176,6 +176,7 @@ func (a *Agent) createParts() {
 			Logger:    a.cfg.Logger,
 			Now:       a.cfg.Now,
 			Mesh:      checkMesh{agent: a},
+			Members:   checkMesh{agent: a},
 			ProbePod:  a.probePod.Load,
 			Facts:     a.factsByNode,
 			Receivers: a.receivers,

@@ -12,18 +12,15 @@ import (
 	"github.com/grapevine-mesh/grapevine/mesh"
 )
 
-// checkMesh implements check.Mesh: what checks learn from the mesh.
+// checkMesh implements check.Mesh and check.Members: what checks learn from the mesh.
 type checkMesh struct{ agent *Agent }
 
 func (m checkMesh) Results() []health.Result { return m.agent.mesh.Results() }
 func (m checkMesh) EchoKeys() [][]byte       { return m.agent.mesh.EchoKeys() }
 
-var _ meshhealth.Members = checkMesh{}
-
 func (m checkMesh) View() clusterview.View   { return m.agent.mesh.View() }
 func (m checkMesh) Forget(node string) error { return m.agent.mesh.Forget(node) }
 
-// Candidates implements asker.Mesh.
 func (m checkMesh) Candidates(job string) (names []string) {
 	view := m.agent.mesh.View()
 	for i := range view.Nodes {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-kit/log"
 
+	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/echo"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -111,6 +112,7 @@ type Env struct {
 	Logger  log.Logger
 	Now     func() time.Time // the clock of the node; nil: that of the kernel
 	Mesh    Mesh             // nil without an agent
+	Members Members          // nil without an agent
 	Pods    *nodepods.Index  // shared by all checks; nil without an agent
 	Clients *kube.Pool       // shared by all checks, which call Kubernetes; may be nil
 
@@ -145,6 +147,15 @@ type Mesh interface {
 	Peers() []neighbours.Peer
 	Results() []health.Result // about the mesh itself
 	EchoKeys() [][]byte
+}
+
+// Members is for checks that work for the whole cluster.
+type Members interface {
+	View() clusterview.View
+	// Candidates returns the other nodes that are up and have the fact asker.CanAsk for a job.
+	Candidates(job string) []string
+	// Forget removes a silent node from the mesh. It fails if the node is up.
+	Forget(node string) error
 }
 
 // Receiver is a webhook, an Alertmanager, or the API server.

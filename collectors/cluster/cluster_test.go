@@ -123,7 +123,7 @@ func TestMissingRightsTurnItOff(t *testing.T) {
 
 // factMesh has the facts of the agents that are up.
 type factMesh struct {
-	check.Mesh
+	check.Members
 	facts map[string]health.Facts
 }
 
@@ -143,7 +143,7 @@ func TestAnotherAgentTakesOver(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		env := emptyNode(t)
 		env.Node = name
-		env.Mesh = mesh
+		env.Members = mesh
 		agents[name] = startAgent(t, env, server.kubeconfig, noon.Add(time.Minute))
 		mesh.facts[name] = agents[name].runs(t, 1).Facts
 	}

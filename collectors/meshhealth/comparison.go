@@ -29,7 +29,7 @@ const (
 
 // comparison compares the members of the mesh with the Nodes of Kubernetes.
 type comparison struct {
-	members Members
+	members check.Members
 	logger  log.Logger
 
 	list          kube.List[corev1.Node, node]
@@ -39,7 +39,7 @@ type comparison struct {
 	notReadySince map[string]time.Time // by Node without an agent
 }
 
-func newComparison(members Members, logger log.Logger) *comparison {
+func newComparison(members check.Members, logger log.Logger) *comparison {
 	return &comparison{members: members, logger: logger, list: kube.Nodes(summarizeNode)}
 }
 

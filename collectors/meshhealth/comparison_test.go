@@ -67,6 +67,8 @@ func (c *cluster) View() (v clusterview.View) {
 	return v
 }
 
+func (c *cluster) Candidates(string) []string { return nil }
+
 func (c *cluster) Forget(name string) error {
 	delete(c.agents, name)
 	return nil

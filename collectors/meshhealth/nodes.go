@@ -9,7 +9,6 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
@@ -21,12 +20,6 @@ var nodesTiming = check.Timing{Interval: 5 * time.Second, Timeout: 4 * time.Seco
 
 // requestTime is how long all requests of a run may take. The next run continues with the rest.
 const requestTime = 3 * time.Second
-
-// Members is what the comparison needs of a check.Mesh.
-type Members interface {
-	View() clusterview.View
-	Forget(node string) error
-}
 
 // nodeReader reads from the API server, as kube.Client does.
 type nodeReader interface {
@@ -41,11 +34,10 @@ type nodesSettings struct {
 
 // Start needs no credentials: a mesh without Kubernetes is healthy, and the status says that nothing is compared.
 func (s *nodesSettings) Start(env *check.Env) (check.Run, error) {
-	members, hasAgent := env.Mesh.(Members)
-	if !hasAgent {
+	if env.Members == nil {
 		return nil, check.NeedsAgent
 	}
-	c := &candidate{env: env, members: members, kubeconfig: s.Kubeconfig}
+	c := &candidate{env: env, kubeconfig: s.Kubeconfig}
 	return c.run, nil
 }
 
@@ -55,7 +47,6 @@ const searchInterval = 30 * time.Second
 // candidate compares the mesh with the Nodes while it is the turn of this agent.
 type candidate struct {
 	env        *check.Env
-	members    Members
 	kubeconfig string
 
 	asker      *asker.Asker // nil without credentials
@@ -93,7 +84,7 @@ func (c *candidate) takeTurn(ctx context.Context, r *check.Report) (err error) {
 		return err
 	}
 	if c.comparison == nil {
-		c.comparison = newComparison(c.members, c.env.Logger)
+		c.comparison = newComparison(c.env.Members, c.env.Logger)
 	}
 	err = c.comparison.run(ctx, api, r)
 	c.asker.Done(r, err)

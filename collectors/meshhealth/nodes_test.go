@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/test/real"
@@ -24,10 +23,7 @@ func TestComparisonWithRealAPIServer(t *testing.T) {
 		c.addNode(fmt.Sprint("n", i), corev1.ConditionTrue)
 	}
 	env := checktest.Env()
-	env.Mesh = struct {
-		check.Mesh
-		Members
-	}{Members: c}
+	env.Members = c
 	admin, err := kube.New(kube.Options{Kubeconfig: server.Kubeconfig, Files: env.Files, Logger: env.Logger})
 	if err != nil {
 		t.Fatal(err)

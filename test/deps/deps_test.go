@@ -16,7 +16,7 @@ const module = "github.com/grapevine-mesh/grapevine/"
 
 // layers has the parts of the project, the lowest first. A package may import its own part, and
 // all lower layers. Parts in one layer do not know each other: checks learn about other nodes
-// only through check.Mesh, and not from the mesh or from another check.
+// only through check.Env, and not from the mesh or from another check.
 var layers = [][]string{
 	{"internal"},
 	{"collectors/check"},

@@ -23,12 +23,6 @@ const (
 	settleTime = 4 * time.Second
 )
 
-// Mesh is what the choice needs of a check.Mesh.
-type Mesh interface {
-	// Candidates returns the other nodes that are up and have the fact health.CanAsk for a job.
-	Candidates(job string) []string
-}
-
 // Asker is this agent's part in the choice for one job. Only the runs of one check use it.
 type Asker struct {
 	API *kube.Client
@@ -74,7 +68,7 @@ func (a *Asker) Turn(ctx context.Context, r *check.Report) (*kube.Client, error)
 		return nil, nil
 	}
 	r.Fact(health.CanAsk, a.job, "true")
-	isNew := a.env.Mesh != nil && r.Now().Sub(a.since) < settleTime
+	isNew := a.env.Members != nil && r.Now().Sub(a.since) < settleTime
 	if isNew || !isFirst(a.env.Node, others) {
 		return nil, nil
 	}
@@ -113,10 +107,10 @@ func (a *Asker) apply(ctx context.Context, now time.Time) {
 
 // Candidates returns the other nodes that can do a job. Without an agent there are none.
 func Candidates(env *check.Env, job string) []string {
-	if mesh, ok := env.Mesh.(Mesh); ok {
-		return mesh.Candidates(job)
+	if env.Members == nil {
+		return nil
 	}
-	return nil
+	return env.Members.Candidates(job)
 }
 
 func isFirst(node string, others []string) bool {
