@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -50,15 +51,18 @@ func prose(steps []Step) (text string) {
 
 func TestAdviceOnEveryInstallation(t *testing.T) {
 	var commands []string
+	report := reportOnce(t)
 	for _, c := range placements() {
 		steps, avoid := For(&c)
-		problems := slices.Concat(findGaps(&c, steps), placeholder.FindAllString(prose(steps)+avoid, -1))
-		for _, s := range steps {
-			problems = append(problems, whyNotTyped(&c, s), whyNotTrue(&c, s))
-			commands = append(commands, s.Command)
+		for _, problem := range slices.Concat(findGaps(&c, steps), placeholder.FindAllString(prose(steps)+avoid, -1)) {
+			report(&c, problem)
 		}
-		if problem := strings.Join(problems, ""); problem != "" {
-			t.Errorf("%s, %s %s: %s\n%s", c.Node.Installer, c.Fault.Name, c.Form, problem, prose(steps))
+		for _, s := range steps {
+			commands = append(commands, s.Command)
+			own, isListed := traitsOf[c.Node.Installer] // otherwise TestEveryDistributionHasTraits fails
+			if problem := cmp.Or(own.whyNotTyped(&c, s), own.whyNotTrue(&c, s)); isListed && problem != "" {
+				report(&c, problem+": "+s.Command)
+			}
 		}
 	}
 	need.Program(t, "bash")
@@ -78,16 +82,17 @@ var (
 
 // findGaps returns what is missing from the steps.
 func findGaps(c *Cause, steps []Step) (gaps []string) {
-	if len(steps) == 0 {
-		return []string{"no steps"}
-	}
+	missing := fmt.Sprintf("add {%s, %q} to the table ownProcedures in agent/advice/procedures.go", c.Fault.Name, c.Form)
 	isCut := false
 	for _, template := range c.templates() {
 		_, hasCommand := resolve(template.Command, c.nodeFor(template.On).Distro())
 		isCut = isCut || !hasCommand
 		if isCut && !optionalAction.MatchString(template.Command) {
-			gaps = append(gaps, fmt.Sprintf("%q is left out; add its command, or own procedures. ", template.Text))
+			return []string{missing + ", or the commands of its steps to package distro"}
 		}
+	}
+	if len(steps) == 0 {
+		return []string{missing}
 	}
 	typed := ""
 	for _, s := range steps {
@@ -99,35 +104,19 @@ func findGaps(c *Cause, steps []Step) (gaps []string) {
 	return gaps
 }
 
-// missingPrograms has what the nodes of an installation may not have, apart from the programs of other installers.
-var missingPrograms = map[string][]string{
-	"k3s":          {"crictl", "ctr"},
-	"k0s":          {"crictl", "ctr"},
-	"microk8s":     {"crictl", "ctr"},
-	"kops":         {"crictl"},
-	"managed":      {"crictl"},
-	"openshift":    {"ctr", "pidstat", "tcpdump"},
-	"bottlerocket": {"crictl", "curl", "dig", "awk", "sed", "chronyc", "timedatectl", "grapevine"},
-}
-
 var (
-	installerOf = map[string]string{
-		"kubeadm": "kubeadm", "k3s": "k3s", "rke2": "rke2", "k0s": "k0s", "talosctl": "talos",
-		"microk8s": "microk8s", "snap": "microk8s", "kops": "kops", "apiclient": "bottlerocket",
-	}
 	programName = regexp.MustCompile(`(?:^|[;|&{] |\()(?:do )?([a-z][\w-]+)`)
 	needsHost   = regexp.MustCompile(`systemctl|journalctl|crictl|\bctr |etcdctl|grapevine| /(etc|var|opt)/`)
 	onComputer  = regexp.MustCompile(`^(talosctl |kubectl |grapevine smoke|$)`)
 )
 
 // whyNotTyped returns why the command of a step does not work where the step says.
-func whyNotTyped(c *Cause, s Step) string {
+func (own traits) whyNotTyped(c *Cause, s Step) string {
 	for _, match := range programName.FindAllStringSubmatch(s.Command, -1) {
 		program := match[1]
-		isForeign := installerOf[program] != "" && installerOf[program] != c.Node.Installer
-		isMissing := strings.HasPrefix(s.Text, "On ") && slices.Contains(missingPrograms[c.Node.Installer], program)
-		if isForeign || isMissing {
-			return "there is no " + program
+		isMissing := strings.HasPrefix(s.Text, "On ") && slices.Contains(own.lacks, program)
+		if own.isForeign(program) || isMissing {
+			return "by " + traitsTable + ", there is no " + program
 		}
 	}
 	if c.Node.Pod && strings.Contains(s.Command, "systemctl restart grapevine") {
@@ -154,23 +143,22 @@ var effects = []struct{ command, says *regexp.Regexp }{
 	{regexp.MustCompile(` reboot$|--cloudonly`), regexp.MustCompile(`all its pods end`)},
 	{regexp.MustCompile(`microk8s leave|--cert ca.crt|delete instance`), regexp.MustCompile(`(?i)drain|pods .*end`)},
 	{regexp.MustCompile(`rotate-ca --talos=false$`), regexp.MustCompile(`dry run`)},
-	{regexp.MustCompile(`restart (k3s|k0scontroller)$`), regexp.MustCompile(`whole control plane`)},
 }
 
-// keepsPods matches the commands of which it is known that pods survive them.
-var keepsPods = regexp.MustCompile(`(systemctl restart (kubelet|containerd|crio|etcd|k3s|k0s|rke2)\S*|service kubelet restart|snap restart \S+|front-proxy-client.crt)$`)
-
 // whyNotTrue returns why the sentence of a step misleads.
-func whyNotTrue(c *Cause, s Step) string {
+func (own traits) whyNotTrue(c *Cause, s Step) string {
 	for _, effect := range effects {
 		if effect.command.MatchString(s.Command) && !effect.says.MatchString(s.Text) {
 			return "a step does not say: " + effect.says.String()
 		}
 	}
-	isSelfRun := c.Node.Server || c.Server.Name != "" || !slices.Contains([]string{"managed", "bottlerocket"}, c.Node.Installer)
+	isSelfRun := c.Node.Server || c.Server.Name != "" || !own.mayBeHosted
+	endsWith := func(end string) bool { return strings.HasSuffix(s.Command, end) }
 	switch {
-	case strings.Contains(s.Text, "keep running") && !keepsPods.MatchString(s.Command):
-		return "pods may not keep running"
+	case strings.Contains(s.Text, "keep running") && !slices.ContainsFunc(slices.Concat(usuallyKeepsPods, own.keepsPods), endsWith):
+		return "pods may not keep running; if they do, add the command to keepsPods in " + traitsTable
+	case endsWith("restart "+own.controlPlane) && !strings.Contains(s.Text, "whole control plane"):
+		return "a step does not say that the whole control plane restarts"
 	case strings.Contains(s.Text, "support case") && isSelfRun:
 		return "no provider runs this part"
 	case strings.Contains(s.Command, " --cluster") && c.Node.Installer == "k0s":
@@ -182,20 +170,19 @@ func whyNotTrue(c *Cause, s Step) string {
 }
 
 func TestStepsAndRunbooksAgree(t *testing.T) {
-	read := func(name string) string {
-		content, err := os.ReadFile("../../alerts/runbooks/" + name + ".md")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(content)
-	}
+	report := reportOnce(t)
 	for _, c := range examples() {
-		runbooks := read(string(c.Fault.Name)) + read(c.Node.Installer)
+		ofFault, faultErr := os.ReadFile("../../alerts/runbooks/" + string(c.Fault.Name) + ".md")
+		ofDistribution, distributionErr := os.ReadFile("../../alerts/runbooks/" + c.Node.Installer + ".md")
+		if err := cmp.Or(faultErr, distributionErr); err != nil {
+			report(&c, "run make docs: "+err.Error())
+			continue
+		}
 		setup := c.fillCommand(c.Node.Distro().CrictlSetup, &c.Node) + "; "
 		steps, _ := For(&c)
 		for _, s := range steps {
-			if !strings.Contains(runbooks, strings.TrimPrefix(s.Command, setup)+"\n") {
-				t.Errorf("%s, %s %s: no runbook has %s", c.Node.Installer, c.Fault.Name, c.Form, s.Command)
+			if !strings.Contains(string(ofFault)+string(ofDistribution), strings.TrimPrefix(s.Command, setup)+"\n") {
+				report(&c, "run make docs: no runbook has "+s.Command)
 			}
 		}
 	}
