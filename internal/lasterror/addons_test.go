@@ -32,3 +32,11 @@ func TestLogFileOfAnAddonNeedsItsPod(t *testing.T) {
 	contents[podLogs+"/kube-system_aws-node-x7k2p_0a/aws-node/0.log"] = logged("Checking for IPAM connectivity", 1)
 	expect(t, Find(t.Context(), newNode(t, contents), fault.OverlayKind, problem(fault.NotRunning)), "here")
 }
+
+func TestPodOfAToolDoesNotHideAService(t *testing.T) {
+	files := newNode(t, map[string]string{
+		podLogs + "/kube-system_kube-scheduler-exporter-x7k2p_0a/exporter/0.log": logged("panic: of the exporter", 1),
+		"/var/log/kube-scheduler.log":                                            "panic: of the scheduler\n",
+	})
+	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.NotRunning)), "of the scheduler")
+}

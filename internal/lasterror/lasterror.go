@@ -107,8 +107,9 @@ func (n node) read(ctx context.Context, declared fault.Log, problem *health.Resu
 	case distro.File:
 		return []excerpt{n.readFile(where.Path, "")}
 	case distro.Container:
-		if pods := n.Glob(filepath.Dir(filepath.Dir(where.Pattern()))); len(pods) > 0 {
-			return n.readPod(pods, string(where.Program))
+		pods := n.Glob(filepath.Dir(filepath.Dir(where.Pattern())))
+		if logs := n.readPod(pods, string(where.Program)); len(logs) > 0 {
+			return logs
 		}
 		return []excerpt{n.readUnit(ctx, distro.Journal{Unit: string(where.Program)})} // installed by hand
 	}
