@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"net/url"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
@@ -50,14 +52,14 @@ func (d *discovery) refresh(ctx context.Context, maxAge time.Duration) {
 
 	// With resourceVersion=0 the API server answers from memory, so that not every node causes a read
 	// from etcd.
-	const selectDNS = "?labelSelector=k8s-app%3Dkube-dns&resourceVersion=0"
+	selectDNS := "?labelSelector=" + url.QueryEscape(addon.DNSSelector) + "&resourceVersion=0"
 	var endpointSlices discoveryv1.EndpointSliceList
-	d.err = d.api.Get(ctx, "/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices"+selectDNS, &endpointSlices)
+	d.err = d.api.Get(ctx, "/apis/discovery.k8s.io/v1/namespaces/"+addon.DNSNamespace+"/endpointslices"+selectDNS, &endpointSlices)
 	if d.err == nil {
 		d.endpoints = readyEndpoints(endpointSlices.Items)
 	}
 	var services corev1.ServiceList
-	if d.api.Get(ctx, "/api/v1/namespaces/kube-system/services"+selectDNS, &services) == nil {
+	if d.api.Get(ctx, "/api/v1/namespaces/"+addon.DNSNamespace+"/services"+selectDNS, &services) == nil {
 		d.serviceIPs = nil
 		for _, s := range services.Items {
 			d.serviceIPs = append(d.serviceIPs, s.Spec.ClusterIPs...)

@@ -10,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
@@ -75,7 +76,7 @@ func (c *checker) judgeSilent(subject *check.Subject, s *server, all []*server) 
 	case s.endpoint != nil && s.endpoint.node != "":
 		subject.Critical("does not answer: %s", problem).Blames(fault.Any, s.endpoint.node)
 	case s.isClusterDNS() && hasNoEndpoints && c.discovery.wrongSelector != "":
-		subject.Critical("does not answer because its Service selects no pod: the selector is %s, but the pods have k8s-app=kube-dns", c.discovery.wrongSelector).
+		subject.Critical("does not answer because its Service selects no pod: the selector is %s, but the pods have %s", c.discovery.wrongSelector, addon.DNSSelector).
 			Is(fault.WrongSelector)
 	case s.isClusterDNS() && hasNoEndpoints:
 		subject.Critical("does not answer: %s; the API server lists no ready endpoint of cluster DNS", problem).Is(fault.NoEndpoints).Blames(fault.Pods, "dns")

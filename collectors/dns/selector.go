@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -22,7 +23,7 @@ func (d *discovery) findWrongSelector(ctx context.Context, services []corev1.Ser
 	if selectsPods, err := d.hasPods(ctx, selector); selectsPods || err != nil {
 		return ""
 	}
-	if podsExist, _ := d.hasPods(ctx, "k8s-app=kube-dns"); !podsExist {
+	if podsExist, _ := d.hasPods(ctx, addon.DNSSelector); !podsExist {
 		return ""
 	}
 	return text.Clip(selector, 120)
@@ -30,6 +31,6 @@ func (d *discovery) findWrongSelector(ctx context.Context, services []corev1.Ser
 
 func (d *discovery) hasPods(ctx context.Context, selector string) (bool, error) {
 	var pods struct{ Items []struct{} }
-	err := d.api.Get(ctx, "/api/v1/namespaces/kube-system/pods?resourceVersion=0&labelSelector="+url.QueryEscape(selector), &pods)
+	err := d.api.Get(ctx, "/api/v1/namespaces/"+addon.DNSNamespace+"/pods?resourceVersion=0&labelSelector="+url.QueryEscape(selector), &pods)
 	return len(pods.Items) > 0, err
 }
