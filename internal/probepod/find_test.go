@@ -13,17 +13,19 @@ import (
 )
 
 func TestFind(t *testing.T) {
-	const volume = "/var/lib/kubelet/pods/1234/volumes/kubernetes.io~empty-dir/grapevine-probe/"
 	for name, c := range map[string]struct {
 		namespace string
+		kubelet   string
 		place     func(from, to string) error
 		isFound   bool
 	}{
-		"the probe pod":            {"kube-system", os.Rename, true},
-		"another namespace":        {"shop", os.Rename, false},
-		"a link to another socket": {"kube-system", os.Symlink, false},
+		"the probe pod":            {"kube-system", "/var/lib/kubelet", os.Rename, true},
+		"k0s":                      {"kube-system", "/var/lib/k0s/kubelet", os.Rename, true},
+		"another namespace":        {"shop", "/var/lib/kubelet", os.Rename, false},
+		"a link to another socket": {"kube-system", "/var/lib/kubelet", os.Symlink, false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			volume := c.kubelet + "/pods/1234/volumes/kubernetes.io~empty-dir/grapevine-probe/"
 			_, socket := checktest.ProbePod(t, netip.MustParseAddr("10.244.1.2"), unix.Socket)
 			files := checktest.Node(t, map[string]string{"/var/log/pods/" + c.namespace + "_grapevine-probe-x_1234/0.log": "", volume + "file": ""}).Files
 			if err := c.place(socket, files.Path(volume+"socket")); err != nil {
