@@ -19,7 +19,7 @@ func TestOfProcess(t *testing.T) {
 		"kubelet":                 {"kubelet", "k3s-agent"},
 		"runtime":                 {"containerd", "containerd-shim", "crio", "runc:[2:INIT]"},
 		"docker":                  {"dockerd"},
-		"antrea":                  {"antrea-agent", "antrea-controll"},
+		"ovn-kubernetes":          {"ovnkube", "ovn-k8s-cni-ove"},
 		"aws-vpc-cni":             {"aws-k8s-agent"},
 		"netd":                    {"netd"},
 		"node-local-dns":          {"node-cache"},
