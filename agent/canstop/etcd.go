@@ -169,7 +169,7 @@ func (j *judgement) judgeCluster(c etcdCluster) {
 		return
 	case v.stopping == 0:
 		j.refuse(Quorum, "no member of %s confirms that it has a quorum", c.label)
-	case isTooSmall && len(c.voters) == 1:
+	case len(c.voters) == 1:
 		j.refuse(ControlPlaneOutage, "%s would lose its only member", c.label)
 	case isTooSmall:
 		j.refuse(ControlPlaneOutage, "%s would lose its quorum: it has only two members, and needs both", c.label)

@@ -4,12 +4,17 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/grapevine-mesh/grapevine/agent/schedule"
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -109,10 +114,77 @@ func TestServerThatHasLeftIsExpectedBack(t *testing.T) {
 	}
 }
 
-func TestWhatHasVanishedIsBroken(t *testing.T) {
-	var state State
-	state.addVanished(&newCluster(3).Nodes[0].State)
-	if !state.runs(fault.Scheduler) || state.Instances[fault.Scheduler] || state.Etcd[0].ID != 1 || state.Etcd[0].Reads {
-		t.Errorf("got %+v", state)
+// twoRuns is a Checker whose regular runs have found one node, and whose present run finds another.
+type twoRuns struct {
+	regular, present Node
+	states           []check.State
+}
+
+func factsOf(n Node) health.Facts { return viewOf(&Cluster{Nodes: []Node{n}}).Nodes[0].Snapshot.Facts }
+
+func (r twoRuns) Facts() health.Facts { return factsOf(r.regular) }
+
+func (r twoRuns) Observe(context.Context, []string, time.Duration) (schedule.Observation, error) {
+	return schedule.Observation{Facts: factsOf(r.present), States: r.states}, nil
+}
+
+func TestOwnState(t *testing.T) {
+	server := newCluster(3).Nodes[0]
+	server.Etcd[0].Endpoint = server.Etcd[0].Address
+	delete(server.Instances, fault.ControllerManager)
+	lost := server.Etcd[0]
+	lost.Responds = false
+	lost.Reads = false
+	nameless := Node{State: State{Etcd: []Member{{Address: lost.Address}}, Instances: map[fault.Name]bool{fault.APIServer: true}}}
+	for name, test := range map[string]struct {
+		checker twoRuns
+		want    State
+	}{
+		"healthy":  {twoRuns{regular: server, present: server}, server.State},
+		"cordoned": {twoRuns{states: []check.State{check.Cordoned}}, State{Maintenance: "cordoned"}},
+		"what has vanished is broken": {twoRuns{regular: server},
+			State{Etcd: []Member{lost}, Instances: map[fault.Name]bool{fault.APIServer: false, fault.Scheduler: false}}},
+		"a member that does not respond keeps its ID": {twoRuns{regular: server, present: nameless},
+			State{Etcd: []Member{lost}, Instances: map[fault.Name]bool{fault.APIServer: true, fault.Scheduler: false}}},
+	} {
+		gate := gateFor(newCluster(0), nil, nil) // it must ask no other node
+		gate.cfg.Node = "self"
+		gate.cfg.Checker = test.checker
+		got, err := gate.stateOfNode(t.Context(), "self")
+		if diff := cmp.Diff(test.want, got); err != nil || diff != "" {
+			t.Errorf("%s: %v (-want +got):\n%s", name, err, diff)
+		}
+	}
+}
+
+func TestWhoIsAsked(t *testing.T) {
+	c := &Cluster{Nodes: []Node{{Name: "files", IsServer: true}, {Name: "member", HasEtcd: true}, {Name: "worker"}}}
+	for i := range maxWitnesses + 3 {
+		c.Nodes = append(c.Nodes, Node{Name: "dns-" + strconv.Itoa(i), State: State{Instances: map[fault.Name]bool{fault.DNS: true}}})
+	}
+	down(c.find("dns-1"))
+	var got []string
+	for n := range nodesToAsk(c, Question{Nodes: []string{"dns-0"}}) {
+		got = append(got, n.Name)
+	}
+	if want := "dns-0 dns-2 dns-3 dns-4 dns-5 dns-6 files member"; strings.Join(distinct(got), " ") != want {
+		t.Errorf("got %q, want %s", distinct(got), want)
+	}
+}
+
+func TestWhyAServerIsSilent(t *testing.T) {
+	for want, report := range map[string]func(*Node){
+		"control plane node cp-2 is down or cut off: it sends no data":           down,
+		"control plane node cp-2 cannot be asked: it has not answered within 6s": func(*Node) {},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			reported, present := newCluster(3), newCluster(3)
+			report(reported.find("cp-2"))
+			hangs(present.find("cp-2"))
+			answer := gateFor(reported, present, new(atomic.Int64)).Ask(t.Context(), stopFirst)
+			if details := answer.Details(""); !slices.Contains(details, want) {
+				t.Errorf("%q lacks %q", details, want)
+			}
+		})
 	}
 }

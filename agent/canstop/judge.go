@@ -171,10 +171,10 @@ func (j *judgement) judgeServer(n *Node) {
 // judgeDNS does not count servers on a node under maintenance, which may be drained at any moment.
 func (j *judgement) judgeDNS() {
 	runsDNS := func(n *Node) bool { return n.runs(fault.DNS) }
-	isInUse := slices.ContainsFunc(j.stopping, runsDNS) || slices.ContainsFunc(j.staying, runsDNS)
+	runsElsewhere := slices.ContainsFunc(j.staying, runsDNS)
 	stopping := filter(j.stopping, runsDNS)
 	uncertain := filter(j.stopping, func(n *Node) bool {
-		mayHaveNewServer := n.IsDown && isInUse
+		mayHaveNewServer := n.IsDown && runsElsewhere
 		return n.PodsUnknown || mayHaveNewServer
 	})
 	ready := filter(j.staying, (*Node).servesDNS)
@@ -186,7 +186,7 @@ func (j *judgement) judgeDNS() {
 		j.refuse(DNSOutage, "cluster DNS runs on %s, and is ready on no other node that is in service", namesOf(stopping))
 	case len(uncertain) > 0:
 		j.refuse(NoData, "the pods of %s are not known, and no other node has a ready DNS server", namesOf(uncertain))
-	case !isInUse:
+	case !runsElsewhere:
 		j.notFound = append(j.notFound, "cluster DNS")
 	}
 }

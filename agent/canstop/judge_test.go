@@ -192,6 +192,18 @@ func TestParseQuestion(t *testing.T) {
 			t.Errorf("%q lacks a name, but is read as %q", nodes, q.Nodes)
 		}
 	}
+	var many []string
+	for i := range maxNodes + 1 {
+		many = append(many, fmt.Sprint("n", i))
+	}
+	for _, nodes := range [][]string{many, {strings.Repeat("n", maxName+1)}} {
+		if _, err := ParseQuestion(nodes, nil); err == nil {
+			t.Errorf("%q is beyond the limits", nodes)
+		}
+	}
+	if q, err := ParseQuestion(nil, nil); err != nil || len(q.Nodes) > 0 {
+		t.Errorf("without nodes: got %v, %v", q, err)
+	}
 	if _, err := ParseQuestion(nil, []string{"quorum"}); err == nil {
 		t.Error("the loss of the quorum is accepted")
 	}
