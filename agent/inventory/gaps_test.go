@@ -83,3 +83,18 @@ func TestLastScanOfAFileInASkippedDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestGapsAreLimitedAndLoggedOnce(t *testing.T) {
+	var logged strings.Builder
+	tracker := New(Config{Logger: log.NewLogfmtLogger(&logged)})
+	tracker.state = newState()
+	skipped := skips{"/many": tooMany}
+	for i := range maxGaps {
+		skipped[fmt.Sprint("/large-", i)] = tooLarge
+	}
+	tracker.shareGaps(skipped)
+	gaps := change.GapsOf(&health.Snapshot{Facts: tracker.shareGaps(skipped).Sorted()})
+	if len(gaps) != maxGaps || strings.Count(logged.String(), "\n") != maxGaps {
+		t.Errorf("%d gaps, and the log has:\n%s", len(gaps), &logged)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-kit/log"
 
@@ -84,6 +85,9 @@ func TestChangesAcrossRestart(t *testing.T) {
 		{"many values", "seq -f '   - --v=%g' 9000 >>$M", manifest + " (edited)"},
 		{"many settings", "seq -f '   - --f%g' 400 >>$M", manifest + " (edited)"},
 		{"damaged state", "echo '{' >inventory.json", ""},
+		{"state of a later version", `sed -i 's/"version":1/"version":2/' inventory.json; rm $M`, ""},
+		{"state without items", `echo '{"version":1,"repeats":{}}' >inventory.json`, ""},
+		{"state without repeats", `sed -i 's/"repeats":{}/"repeats":null/' inventory.json; rm $M`, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := newTracker(t).cfg
@@ -150,5 +154,40 @@ func TestSkippedFilesAreLoggedOnce(t *testing.T) {
 	tracker.Scan()
 	if strings.Count(logged.String(), "limit=64 first_skipped=/etc/kubernetes/manifests/web-164") != 1 {
 		t.Errorf("above the limit: %s", &logged)
+	}
+}
+
+func TestFailedSaveIsLoggedOnceAndRepeated(t *testing.T) {
+	var logged strings.Builder
+	cfg := newTracker(t).cfg
+	cfg.File = filepath.Join(cfg.Files.Root, "storage", "inventory.json")
+	cfg.Logger = log.NewLogfmtLogger(&logged)
+	tracker := New(cfg)
+	tracker.state = tracker.load()
+	edit(t, tracker, "touch storage")
+	edit(t, tracker, "true")
+	edit(t, tracker, "rm storage; mkdir storage")
+	if _, err := os.Stat(cfg.File); err != nil || strings.Count(logged.String(), "\n") != 1 {
+		t.Errorf("%v, and the log has:\n%s", err, &logged)
+	}
+}
+
+func TestOtherSetupAsksForAScan(t *testing.T) {
+	tracker := New(Config{})
+	tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: health.Setup, Subject: "version kubelet", Value: "v2"}}})
+	if len(tracker.scanNow) == 0 {
+		t.Error("no scan is asked for")
+	}
+}
+
+func TestOnlyChangesNeedAClockReference(t *testing.T) {
+	tracker := New(Config{})
+	for want, lastChange := range []time.Time{{}, noon} {
+		tracker.lastChange = lastChange
+		snapshot := health.Snapshot{Results: []health.Result{{Status: health.Critical, Since: noon}}}
+		tracker.Complete(&snapshot)
+		if got := snapshot.FactsOf(health.ClockReference); len(got) != want {
+			t.Errorf("with a change at %v: %v", lastChange, got)
+		}
 	}
 }

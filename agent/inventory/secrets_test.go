@@ -75,3 +75,16 @@ func TestChecksumsStay(t *testing.T) {
 		}
 	}
 }
+
+func TestChecksumLeavesOutOnlyRandomTexts(t *testing.T) {
+	for value, counts := range map[string]bool{
+		"Zx9Qw3Er7Ty1Ui5Op2As8Df4Gh":   false,
+		"0f3a9b2c7d1e5f80a4b6c8d2e0f1": true,
+		"A1B2C3D4E5F6G7H8I9J0K1L2M3N4": true,
+		"KeepMoreGateWithEachLastNode": true,
+	} {
+		if differs := checksum("name: "+value+"1") != checksum("name: "+value+"2"); differs != counts {
+			t.Errorf("%s counts: %v", value, differs)
+		}
+	}
+}
