@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // ErrMoved is returned by Run when the address of this host is not the one that the other nodes know. It
@@ -18,14 +19,10 @@ const addressInterval = 5 * time.Second
 
 // watchAddress returns ErrMoved when the address has changed, or nil when ctx ends.
 func (a *Agent) watchAddress(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-beat.After(addressInterval):
-			if a.mesh.Moved() {
-				return ErrMoved
-			}
+	for wake.Wait(ctx, beat.After(addressInterval)) {
+		if a.mesh.Moved() {
+			return ErrMoved
 		}
 	}
+	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // installationInterval is how often the agent looks whether Kubernetes was installed or removed.
@@ -32,10 +33,8 @@ func (a *Agent) shareInstallation(ctx context.Context) {
 		if err == nil {
 			a.installation.Store(&found.facts)
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, installationInterval) {
 			return
-		case <-time.After(installationInterval):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // probePodInterval is the pause between two searches for the probe pod.
@@ -25,10 +26,8 @@ func (a *Agent) followProbePod(ctx context.Context) {
 				level.Warn(a.cfg.Logger).Log("msg", "cannot use the probe pod", "err", err)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, probePodInterval) {
 			return
-		case <-time.After(probePodInterval):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // minPublishInterval limits how often this node publishes when a result changes all the time.
@@ -26,10 +27,8 @@ func (a *Agent) awaitFirstResults(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, maxFirstPublish)
 	defer cancel()
 	for !a.schedule.FirstRoundEnded() {
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, 100*time.Millisecond) {
 			return
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }
@@ -49,10 +48,8 @@ func (a *Agent) publish(ctx context.Context) {
 			level.Error(a.cfg.Logger).Log("msg", "publishing this node's results failed", "err", err)
 		}
 		notifySystemd(daemon.SdNotifyWatchdog)
-		select {
-		case <-ctx.Done():
+		if !wake.Wait(ctx, beat.After(minPublishInterval)) {
 			return
-		case <-beat.After(minPublishInterval):
 		}
 		select {
 		case <-ctx.Done():

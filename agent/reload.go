@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/collectors/notifications"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // Reload reads the configuration file, the keys and the certificates again, and restarts the checks whose
@@ -35,13 +36,8 @@ func (a *Agent) Reload() error {
 
 // reloadOnHangup reloads the configuration at each signal until ctx ends.
 func (a *Agent) reloadOnHangup(ctx context.Context, hangups <-chan os.Signal) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-hangups:
-			_ = a.Reload() // it has logged the error
-		}
+	for wake.Wait(ctx, hangups) {
+		_ = a.Reload() // it has logged the error
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -81,10 +83,8 @@ func (m *Mesh) learnAddress(ctx context.Context) {
 			m.learned.set(seen, m.cfg.Now())
 			m.requestSave()
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Wait(ctx, tick.C) {
 			return
-		case <-tick.C:
 		}
 	}
 	m.learned.set(netip.Addr{}, m.cfg.Now())

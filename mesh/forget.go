@@ -8,6 +8,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 	"github.com/grapevine-mesh/grapevine/mesh/store"
 )
 
@@ -36,12 +37,7 @@ func (m *Mesh) Forget(node string) error {
 // removeForgotten removes the members that this node forgot before the gossip noticed their failure, until
 // ctx ends. Otherwise the gossip would try their addresses, which other hosts may have by now, until ForgetAfter.
 func (m *Mesh) removeForgotten(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-beat.After(removeInterval):
-		}
+	for wake.Wait(ctx, beat.After(removeInterval)) {
 		for name, member := range m.members() {
 			if member.State == clusterview.Failed && m.store.HasForgotten(name) {
 				m.membership.Remove(name)

@@ -7,19 +7,15 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const reloadInterval = 10 * time.Second
 
 // reloadCredentials reads changed secrets and certificates until ctx ends.
 func (m *Mesh) reloadCredentials(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-beat.After(reloadInterval):
-			_ = m.Reload() // the error has been logged
-		}
+	for wake.Wait(ctx, beat.After(reloadInterval)) {
+		_ = m.Reload() // the error has been logged
 	}
 }
 

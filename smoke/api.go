@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -68,7 +69,7 @@ func (r *run) createObject(ctx context.Context, res resource, object, into any) 
 			return verdict{}
 		}
 		isTemporary := isUninitialized(err) || apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err)
-		if !isTemporary || !sleep(ctx, pollInterval) {
+		if !isTemporary || !wake.Sleep(ctx, pollInterval) {
 			return r.explainError("create "+res.name, err)
 		}
 	}
@@ -93,7 +94,7 @@ func (r *run) pollPods(ctx context.Context, done func() bool) bool {
 		if err == nil && done() {
 			return true
 		}
-		if apierrors.IsForbidden(err) || !sleep(ctx, pollInterval) {
+		if apierrors.IsForbidden(err) || !wake.Sleep(ctx, pollInterval) {
 			return false
 		}
 	}
@@ -118,13 +119,4 @@ func (r *run) listPods(ctx context.Context) error {
 		r.listErr = err
 	}
 	return err
-}
-
-// sleep returns false if ctx ends before the time is over.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }

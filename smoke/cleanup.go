@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // cleanUpMargin is how long after its deadline a run may still remove objects. Then the cluster
@@ -186,7 +187,7 @@ func (r *run) findLeftovers(ctx context.Context) error {
 				r.report.Leftovers = append(r.report.Leftovers, o.String())
 			}
 		}
-		if !isRemoving || !sleep(ctx, pollInterval) {
+		if !isRemoving || !wake.Sleep(ctx, pollInterval) {
 			return nil
 		}
 	}

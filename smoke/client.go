@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // attemptTimeout is the limit of one attempt. It is longer than a second, after which TCP sends a
@@ -88,7 +90,7 @@ func retry(ctx context.Context, timeout time.Duration, check func(context.Contex
 		if lastErr == nil || !isInterrupted {
 			lastErr = err
 		}
-		if !sleep(ctx, 100*time.Millisecond) {
+		if !wake.Sleep(ctx, 100*time.Millisecond) {
 			return lastErr
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -102,10 +103,7 @@ func (h *History) Run(ctx context.Context) {
 			due = beat.Floor(start.Add(quietInterval))
 		}
 		h.sendQueue(batches)
-		select {
-		case <-ctx.Done():
-		case <-beat.After(newsInterval):
-		}
+		wake.Wait(ctx, beat.After(newsInterval))
 	}
 
 	close(batches)
@@ -160,10 +158,8 @@ func (h *History) writeBatch(ctx context.Context, batch []Event) {
 	level.Error(h.cfg.Logger).Log("msg", "storing the history failed; trying again until it succeeds", "err", err)
 	for err != nil {
 		h.failures.Inc()
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, writeRetryInterval) {
 			return
-		case <-time.After(writeRetryInterval):
 		}
 		err = h.file.write(batch)
 	}

@@ -93,10 +93,8 @@ func (t *Tracker) Run(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			level.Warn(t.cfg.Logger).Log("msg", "looking for changes failed", "err", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Wait(ctx, beat.After(minInterval)) {
 			return
-		case <-beat.After(minInterval):
 		}
 		select {
 		case <-ctx.Done():

@@ -14,6 +14,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -77,7 +78,7 @@ func (r *Reporter) Run(ctx context.Context) {
 	defer conditions.end(ctx)
 	events := &eventWriter{api: &api{client: client, logger: r.cfg.Logger}, journal: newJournal(time.Now())}
 
-	for pause := settleTime; sleep(ctx, pause); pause = alert.Interval {
+	for pause := settleTime; wake.Sleep(ctx, pause); pause = alert.Interval {
 		if !r.cfg.IsReady() {
 			continue
 		}
@@ -102,18 +103,8 @@ func (r *Reporter) openClient(ctx context.Context) *kube.Client {
 		if err == nil {
 			return client
 		}
-		if !r.cfg.HasEvents() || !sleep(ctx, retryDelay) {
+		if !r.cfg.HasEvents() || !wake.Sleep(ctx, retryDelay) {
 			return nil
 		}
-	}
-}
-
-// sleep returns false if ctx ends before.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

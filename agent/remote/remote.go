@@ -16,6 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/common/model"
+
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -102,15 +104,11 @@ func (w *Writer) Run(ctx context.Context) error {
 	defer w.client.CloseIdleConnections()
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			w.endSeries(ctx)
-			return nil
-		case <-ticker.C:
-			w.sendAll(ctx, time.Now())
-		}
+	for wake.Wait(ctx, ticker.C) {
+		w.sendAll(ctx, time.Now())
 	}
+	w.endSeries(ctx)
+	return nil
 }
 
 // sendAll reads the series and sends them.

@@ -10,6 +10,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/alert"
 	"github.com/grapevine-mesh/grapevine/agent/webhook/chat"
 	"github.com/grapevine-mesh/grapevine/internal/post"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -73,10 +74,7 @@ func (r *receiver) post(ctx context.Context, request chat.Request) error {
 	r.posting.Lock()
 	defer r.posting.Unlock()
 	postAfter := func(wait time.Duration) error {
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+		wake.Sleep(ctx, wait)
 		return alert.Post(ctx, r.client, request.URL, request.Header, request.Body)
 	}
 

@@ -18,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // mustNotStop is the exit code for no.
@@ -114,10 +115,8 @@ func (o *canStopOptions) awaitYes(ctx context.Context, stderr io.Writer) (cansto
 			fmt.Fprintf(stderr, "grapevine: waiting: %s\n", text.Clip(reason, maxText))
 			lastReason = reason
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, min(pause, time.Until(deadline))) {
 			return answer, err
-		case <-time.After(min(pause, time.Until(deadline))):
 		}
 	}
 }

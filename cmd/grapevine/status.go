@@ -21,6 +21,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/screen"
 	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // statusOptions are the flags of the command status.
@@ -109,10 +110,8 @@ func (o *statusOptions) repeat(ctx context.Context, stdout, stderr io.Writer) (i
 		if _, err := io.WriteString(stdout, clearScreen+title+text.String()); err != nil {
 			return code, err
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, pause) {
 			return code, nil
-		case <-time.After(pause):
 		}
 	}
 }

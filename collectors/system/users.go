@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -97,10 +98,7 @@ func (c *checker) measure(ctx context.Context, resource fault.Resource) map[cgro
 	if resource == fault.Memory || resource == fault.ProcessIDs || len(usage) == 0 {
 		return usage
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(sampleTime):
-	}
+	wake.Sleep(ctx, sampleTime)
 	seconds := time.Since(began).Seconds()
 	later := cgroups.Usage(ctx, c.env.Files.Sys, resource)
 	for owner, earlier := range usage {

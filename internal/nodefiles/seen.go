@@ -62,12 +62,7 @@ func LoadSeen(file string) (*Seen, error) {
 
 // Save writes the file whenever something has changed, until ctx ends. It passes errors to report.
 func (s *Seen) Save(ctx context.Context, report func(error)) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.changed:
-		}
+	for wake.Wait(ctx, s.changed) {
 		s.mu.Lock()
 		content, err := json.MarshalIndent(seenFile{Version: seenVersion, Services: s.services}, "", "  ")
 		s.mu.Unlock()

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // Port is that of the echo responder in each probe pod.
@@ -42,10 +44,8 @@ func Run(ctx context.Context, path, addresses string) error {
 	if _, err := parseAddresses(addresses); err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
+	if !wake.Sleep(ctx, setupTime) {
 		return nil
-	case <-time.After(setupTime):
 	}
 	defer time.Sleep(withdrawTime)
 	return Serve(ctx, path, addresses, unix.Socket)

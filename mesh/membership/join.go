@@ -11,6 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -77,10 +78,8 @@ func (m *Membership) seekNodes(ctx context.Context, remembered []string) {
 			alone = explainJoinError(err)
 		}
 		m.aloneReason.Store(&alone)
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, pause/2+rand.N(pause/2)) {
 			return
-		case <-time.After(pause/2 + rand.N(pause/2)):
 		}
 	}
 }

@@ -124,12 +124,7 @@ func (m *Membership) Run(ctx context.Context, remembered []string) {
 // receiveEvents empties the queue of events. It takes no lock, because serf holds one
 // while it waits for room in the queue.
 func (m *Membership) receiveEvents(ctx context.Context, changed chan<- struct{}) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-m.events:
-		}
+	for wake.Wait(ctx, m.events) {
 		wake.Up(changed)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 const (
@@ -67,10 +68,8 @@ func (p *Prober) Run(ctx context.Context) {
 		for _, t := range targets[:min(len(targets), maxProbes)] {
 			probes.Go(func() { p.probe(ctx, t) })
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Wait(ctx, beat.After(probeInterval)) {
 			return
-		case <-beat.After(probeInterval):
 		}
 	}
 }

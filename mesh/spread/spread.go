@@ -23,6 +23,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
+	"github.com/grapevine-mesh/grapevine/internal/wake"
 	"github.com/grapevine-mesh/grapevine/mesh/store"
 )
 
@@ -118,10 +119,7 @@ func (s *Spread) Run(ctx context.Context) {
 		})
 	}
 	// Nodes that are started at the same time must not send at the same time.
-	select {
-	case <-time.After(rand.N(flushInterval)):
-	case <-ctx.Done():
-	}
+	wake.Sleep(ctx, rand.N(flushInterval))
 	flush := beat.After(flushInterval)
 	repair := beat.After(repairInterval)
 	sweep := beat.After(sweepInterval)
