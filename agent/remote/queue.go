@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -32,7 +31,7 @@ type queue struct {
 	files   []file // the oldest first
 	size    int    // of all files, in bytes
 	waiting prometheus.Gauge
-	hangs   atomic.Bool // a call that uses the disk has not returned yet
+	disk    blocking.Disk
 }
 
 type file struct {
@@ -41,36 +40,13 @@ type file struct {
 	size int
 }
 
-var errDiskHangs = errors.New("the disk does not respond")
-
-// useDisk calls use, or returns an error while an earlier call hangs. If this one hangs, it goes on
-// alone, and then calls undo.
-func (q *queue) useDisk(use func() error, undo func()) error {
-	if !q.hangs.CompareAndSwap(false, true) {
-		return errDiskHangs
-	}
-	var none struct{}
-	_, err := blocking.Try(func() (struct{}, error) {
-		defer q.hangs.Store(false)
-		return none, use()
-	}, func(struct{}) { undo() })
-	return err
-}
-
-func doNothing() {}
-
 // open finds the batches that an earlier process has left.
 func (q *queue) open() error {
-	found := make(chan []file, 1)
-	err := q.useDisk(func() error {
-		files, err := listFiles(q.dir)
-		found <- files
-		return err
-	}, doNothing)
+	files, err := blocking.TryOn(&q.disk, func() ([]file, error) { return listFiles(q.dir) }, nil)
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", q.dir, err)
 	}
-	q.files = <-found
+	q.files = files
 	for _, f := range q.files {
 		q.size += f.size
 	}
@@ -94,22 +70,11 @@ func listFiles(dir string) (files []file, err error) {
 	return files, err
 }
 
-// readOldest returns errDiskHangs if the batch cannot be read now, and other errors if it is lost.
+// readOldest returns blocking.ErrNoResponse if the batch cannot be read now, and other errors if it is lost.
 func (q *queue) readOldest() (batch, error) {
 	oldest := q.files[0]
-	read := make(chan []byte, 1)
-	err := q.useDisk(func() error {
-		content, err := os.ReadFile(oldest.path)
-		read <- content
-		return err
-	}, doNothing)
-	if err != nil && q.hangs.Load() {
-		return batch{}, errDiskHangs
-	}
-	if err != nil {
-		return batch{}, err
-	}
-	return batch{time: oldest.time, content: <-read}, nil
+	content, err := blocking.TryOn(&q.disk, func() ([]byte, error) { return os.ReadFile(oldest.path) }, nil)
+	return batch{time: oldest.time, content: content}, err
 }
 
 // add writes a batch to the disk. Before, it removes the oldest ones if too many wait, and returns how many.
@@ -119,7 +84,8 @@ func (q *queue) add(b batch) (removed int, err error) {
 		removed++
 	}
 	added := file{path: filepath.Join(q.dir, fmt.Sprintf("%020d.batch", b.time.UnixNano())), time: b.time, size: len(b.content)}
-	err = q.useDisk(func() error { return writeFile(added.path, b.content) }, func() { _ = os.Remove(added.path) })
+	write := func() (string, error) { return added.path, writeFile(added.path, b.content) }
+	_, err = blocking.TryOn(&q.disk, write, func(path string) { _ = os.Remove(path) })
 	if err != nil {
 		return removed, err
 	}
@@ -144,7 +110,8 @@ func writeFile(path string, content []byte) error {
 
 func (q *queue) removeOldest() {
 	oldest := q.files[0]
-	_ = q.useDisk(func() error { return os.Remove(oldest.path) }, doNothing) // if that fails, it is sent again after a restart
+	remove := func() (struct{}, error) { return struct{}{}, os.Remove(oldest.path) }
+	_, _ = blocking.TryOn(&q.disk, remove, nil) // if that fails, it is sent again after a restart
 	q.files = q.files[1:]
 	q.size -= oldest.size
 	q.waiting.Dec()

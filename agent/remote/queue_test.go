@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sys/unix"
 
+	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
@@ -108,10 +109,8 @@ func TestHangingDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	try.Until(t, "the disk responds", func(context.Context) error {
-		if c.target().queue.hangs.Load() {
-			return errors.New("the queue hangs")
-		}
-		return nil
+		_, err := blocking.TryOn(&c.target().queue.disk, func() (struct{}, error) { return struct{}{}, nil }, nil)
+		return err
 	})
 	if err := errors.Join(os.Remove(pipe), os.WriteFile(pipe, c.encodeOne(t), 0o600)); err != nil {
 		t.Fatal(err)

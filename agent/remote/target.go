@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/blocking"
 )
 
 const (
@@ -78,7 +80,7 @@ func (t *target) encode(samples []sample, now time.Time) (batches []batch) {
 func (t *target) sendWaiting(ctx context.Context, now time.Time) bool {
 	for len(t.queue.files) > 0 {
 		oldest, err := t.queue.readOldest()
-		if errors.Is(err, errDiskHangs) {
+		if errors.Is(err, blocking.ErrNoResponse) {
 			return true
 		}
 		if err != nil {

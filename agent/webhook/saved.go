@@ -68,7 +68,7 @@ func (s *Sender) save() {
 	}
 	content, err := json.Marshal(state)
 	if err == nil {
-		err = s.replaceFile(content)
+		_, err = blocking.TryOn(&s.disk, func() (struct{}, error) { return struct{}{}, savedfile.Replace(s.cfg.File, content) }, nil)
 	}
 	if err == nil {
 		for _, r := range s.receivers {
@@ -80,16 +80,4 @@ func (s *Sender) save() {
 	if s.saveFailures.Add(err) {
 		level.Warn(s.cfg.Logger).Log("msg", "what webhooks have been told cannot be saved; if all agents restart, messages are repeated", "err", err)
 	}
-}
-
-// replaceFile returns an error while an earlier call hangs.
-func (s *Sender) replaceFile(content []byte) error {
-	if !s.isWriting.CompareAndSwap(false, true) {
-		return errors.New("the disk does not respond")
-	}
-	_, err := blocking.Try(func() (struct{}, error) {
-		defer s.isWriting.Store(false)
-		return struct{}{}, savedfile.Replace(s.cfg.File, content)
-	}, nil)
-	return err
 }

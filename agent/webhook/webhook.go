@@ -12,7 +12,6 @@ import (
 	"context"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/alert"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/logging"
 )
@@ -57,7 +57,7 @@ type Sender struct {
 	changed   chan struct{}
 
 	saveFailures logging.Reasons
-	isWriting    atomic.Bool // the file
+	disk         blocking.Disk
 }
 
 // New returns a Sender. Run sends the messages.

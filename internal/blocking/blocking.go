@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -37,7 +38,10 @@ func recoverPanic[T any](f func() (T, error)) (result T, err error) {
 // patience is how long Try waits.
 const patience = 3 * time.Second
 
-// Try returns what f returns, or an error if that takes more than three seconds. Then f goes
+// ErrNoResponse is the error of Try and TryOn for a call that hangs.
+var ErrNoResponse = errors.New("the disk does not respond")
+
+// Try returns what f returns, or ErrNoResponse if that takes more than three seconds. Then f goes
 // on, and late, unless it is nil, gets its result.
 func Try[T any](f func() (T, error), late func(T)) (T, error) {
 	c := &call[T]{done: make(chan struct{})}
@@ -54,7 +58,21 @@ func Try[T any](f func() (T, error), late func(T)) (T, error) {
 		}()
 	}
 	var none T
-	return none, errors.New("the disk does not respond")
+	return none, ErrNoResponse
+}
+
+// Disk remembers whether a call hangs, so that no further threads pile up behind it.
+type Disk struct{ isBusy atomic.Bool }
+
+// TryOn is like Try, but returns ErrNoResponse at once while an earlier call on the disk has not returned.
+func TryOn[T any](d *Disk, f func() (T, error), late func(T)) (none T, _ error) {
+	if !d.isBusy.CompareAndSwap(false, true) {
+		return none, ErrNoResponse
+	}
+	return Try(func() (T, error) {
+		defer d.isBusy.Store(false)
+		return f()
+	}, late)
 }
 
 // Caller calls one function at a time. While a call hangs, others wait for its result

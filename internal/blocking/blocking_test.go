@@ -5,8 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 )
 
 func TestCaller(t *testing.T) {
@@ -71,4 +73,27 @@ func TestTry(t *testing.T) {
 	if n := <-late; n != 8 {
 		t.Errorf("the late result is %d", n)
 	}
+}
+
+func TestNoCallBeginsBehindOneThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var disk Disk
+		var calls atomic.Int32
+		repaired := make(chan struct{})
+		read := func() (int32, error) {
+			n := calls.Add(1)
+			<-repaired
+			return n, nil
+		}
+		for range 3 {
+			if _, err := TryOn(&disk, read, nil); !errors.Is(err, ErrNoResponse) {
+				t.Errorf("got %v", err)
+			}
+		}
+		close(repaired)
+		synctest.Wait()
+		if n, err := TryOn(&disk, read, nil); n != 2 || err != nil {
+			t.Errorf("after the repair: call %d, %v", n, err)
+		}
+	})
 }
