@@ -3,6 +3,8 @@ package mesh
 import (
 	"slices"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/internal/savedfile"
 )
 
 // What released versions have stored about their run is read.
@@ -18,7 +20,7 @@ func TestReleasedState(t *testing.T) {
 			"127.0.0.3:7996", "127.0.0.4:7996", "127.0.0.6:7996", "127.0.0.7:7996", "127.0.0.8:7996",
 		}},
 	} {
-		state, err := readState("../testdata/v" + version + "/mesh.json")
+		state, err := savedfile.Load[savedState]("../testdata/v" + version + "/mesh.json")
 		if err != nil || state.Epoch != want.epoch || !slices.Equal(state.Peers, want.peers) {
 			t.Errorf("%s: read %+v, %v", version, state, err)
 		}

@@ -3,8 +3,6 @@ package mesh
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"net/netip"
 	"slices"
 	"time"
@@ -13,9 +11,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/internal/beat"
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/savedfile"
 	"github.com/grapevine-mesh/grapevine/internal/wake"
 	"github.com/grapevine-mesh/grapevine/mesh/spread"
@@ -40,23 +36,11 @@ const (
 
 // loadState reads the file of the previous run.
 func loadState(file string, logger log.Logger) savedState {
-	state, err := blocking.Try(func() (savedState, error) { return readState(file) }, nil)
-	if err == nil {
-		return state
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	state, err := savedfile.Load[savedState](file)
+	if err != nil {
 		_ = level.Warn(logger).Log("msg", "what an earlier run knew cannot be read", "err", err)
 	}
-	return savedState{}
-}
-
-func readState(file string) (state savedState, _ error) {
-	b, err := limited.ReadFile(file, limited.StateFile)
-	if err != nil {
-		return state, err
-	}
-	err = json.Unmarshal(b, &state)
-	return state, err
+	return state
 }
 
 // saveState writes what the next run needs, whenever that has changed, until ctx

@@ -234,10 +234,7 @@ func (t *Tracker) load() *state {
 }
 
 func (t *Tracker) save() {
-	content, err := json.Marshal(t.state)
-	if err == nil {
-		err = savedfile.Replace(t.cfg.File, content)
-	}
+	err := savedfile.Save(t.cfg.File, t.state)
 	if err != nil && !t.saveFailed {
 		level.Warn(t.cfg.Logger).Log("msg", "the next run may miss or repeat changes of this node", "err", err)
 	}

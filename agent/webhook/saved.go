@@ -2,15 +2,12 @@ package webhook
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"time"
 
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/agent/alert"
 	"github.com/grapevine-mesh/grapevine/internal/blocking"
-	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/savedfile"
 )
 
@@ -23,19 +20,9 @@ type savedState struct {
 
 // restore reads what an earlier run has saved.
 func (s *Sender) restore(now time.Time) {
-	saved, err := blocking.Try(func() (saved savedState, _ error) {
-		content, err := limited.ReadFile(s.cfg.File, limited.StateFile)
-		if err != nil {
-			return saved, err
-		}
-		err = json.Unmarshal(content, &saved)
-		return saved, err
-	}, nil)
+	saved, err := savedfile.Load[savedState](s.cfg.File)
 	if err != nil {
-		if !errors.Is(err, fs.ErrNotExist) {
-			level.Warn(s.cfg.Logger).Log("msg", "what webhooks have been told cannot be read; the other agents know it, too", "err", err)
-		}
-		return
+		level.Warn(s.cfg.Logger).Log("msg", "what webhooks have been told cannot be read; the other agents know it, too", "err", err)
 	}
 	for i := range saved.Alerts {
 		a := &saved.Alerts[i]

@@ -70,11 +70,7 @@ func (f *damageFile) save(ctx context.Context, messages []string) {
 		return
 	}
 	f.access(ctx, func() ([]string, error) {
-		content, err := json.Marshal(savedDamage{damageVersion, f.bootID, messages})
-		if err != nil {
-			return nil, err
-		}
-		return messages, savedfile.Replace(f.path, content)
+		return messages, savedfile.Save(f.path, savedDamage{damageVersion, f.bootID, messages})
 	})
 }
 

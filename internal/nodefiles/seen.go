@@ -3,15 +3,10 @@ package nodefiles
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
 	"maps"
 	"path/filepath"
 	"sync"
 
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
-	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/savedfile"
 	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
@@ -43,21 +38,11 @@ const seenVersion = 1
 // LoadSeen returns what an earlier run has saved in a file. It also does so with an error, which says why that is nothing.
 func LoadSeen(file string) (*Seen, error) {
 	s := &Seen{file: file, changed: make(chan struct{}, 1), services: make(map[string]seenService)}
-	content, err := blocking.Try(func() ([]byte, error) { return limited.ReadFile(file, limited.StateFile) }, nil)
-	if errors.Is(err, fs.ErrNotExist) {
-		return s, nil
-	}
-	if err != nil {
-		return s, err
-	}
-	var saved seenFile
-	if err := json.Unmarshal(content, &saved); err != nil {
-		return s, fmt.Errorf("%s: %w", file, err)
-	}
+	saved, err := savedfile.Load[seenFile](file)
 	if saved.Version == seenVersion && saved.Services != nil {
 		s.services = saved.Services
 	}
-	return s, nil
+	return s, err
 }
 
 // Save writes the file whenever something has changed, until ctx ends. It passes errors to report.

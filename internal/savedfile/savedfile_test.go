@@ -3,6 +3,8 @@ package savedfile
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -34,5 +36,24 @@ func TestReplaceFails(t *testing.T) {
 	entries, err := os.ReadDir(filepath.Dir(directory))
 	if err != nil || len(entries) != 1 {
 		t.Errorf("it left other files: %v, %v", entries, err)
+	}
+}
+
+func TestLoad(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "state.json")
+	if got, err := Load[[]int](file); got != nil || err != nil {
+		t.Errorf("without a file: %v, %v", got, err)
+	}
+	if err := Save(file, []int{1, 2}); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Load[[]int](file); !slices.Equal(got, []int{1, 2}) || err != nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+	if err := Replace(file, []byte(`[1, "two"]`)); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Load[[]int](file); got != nil || err == nil || !strings.Contains(err.Error(), file) {
+		t.Errorf("from a damaged file: %v, %v", got, err)
 	}
 }
