@@ -3,7 +3,8 @@ package inventory
 import (
 	"regexp"
 	"strings"
-	"unicode"
+
+	"github.com/grapevine-mesh/grapevine/internal/mask"
 )
 
 // checksum returns the value by which nodes compare a file. It leaves out secrets, and is too short to confirm a guess
@@ -50,7 +51,7 @@ func omissions() []omission {
 	isNoPort := func(s string) bool { return !port.MatchString(s) }
 	isNoWord := func(s string) bool { return !word.MatchString(s) }
 	looksRandom := func(s string) bool {
-		return caseChanges(s) > len(s)/6 && len(syllables.ReplaceAllString(s, "")) > len(s)/2
+		return mask.CaseChanges(s) > len(s)/6 && len(syllables.ReplaceAllString(s, "")) > len(s)/2
 	}
 	return []omission{
 		{`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY.*?(?:-----END [A-Z ]*-----|$))`, always},
@@ -75,15 +76,4 @@ func omissions() []omission {
 		{`([\w+/-]{24,}=*)`, looksRandom},
 		{`([A-Za-z0-9]{24,})`, looksRandom},
 	}
-}
-
-func caseChanges(s string) (changes int) {
-	wasUpper := false
-	for _, r := range s {
-		if unicode.IsLetter(r) && unicode.IsUpper(r) != wasUpper {
-			changes++
-			wasUpper = !wasUpper
-		}
-	}
-	return changes
 }

@@ -94,7 +94,12 @@ func endsBootstrapToken(s string) bool { return len(s) <= 16 || s[16:] == "." }
 // looksRandom tells Base64 from names such as PodReadyToStartContainers: the case of its letters changes often, and
 // less than half of it looks like words.
 func looksRandom(s string) bool {
-	changes := 0
+	outsideWords := len(syllables.ReplaceAllString(s, ""))
+	return CaseChanges(s) > len(s)/6 && outsideWords > len(s)/2
+}
+
+// CaseChanges counts how often the letters of a text change between lower and upper case. It begins in lower case.
+func CaseChanges(s string) (changes int) {
 	wasUpper := false
 	for _, r := range s {
 		if unicode.IsLetter(r) && unicode.IsUpper(r) != wasUpper {
@@ -102,6 +107,5 @@ func looksRandom(s string) bool {
 			wasUpper = !wasUpper
 		}
 	}
-	outsideWords := len(syllables.ReplaceAllString(s, ""))
-	return changes > len(s)/6 && outsideWords > len(s)/2
+	return changes
 }

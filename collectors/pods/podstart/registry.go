@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/distribution/reference"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/containers"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
@@ -27,21 +27,14 @@ func pullErrorOf(pod *corev1.Pod) string {
 	return strings.TrimPrefix(message, "ErrImagePull: ")
 }
 
-// repositoryOf returns the full name of an image without its tag, or "" if the name is not valid.
-func repositoryOf(image string) string {
-	named, err := reference.ParseNormalizedNamed(image)
-	if err != nil {
-		return ""
-	}
-	return named.Name()
-}
-
 func registryOf(image string) string {
-	registry, _, _ := strings.Cut(repositoryOf(image), "/")
+	registry, _, _ := strings.Cut(containers.RepositoryOf(image), "/")
 	return registry
 }
 
-func failedRepository(pod *corev1.Pod) string { return repositoryOf(findFailedPull(pod).Image) }
+func failedRepository(pod *corev1.Pod) string {
+	return containers.RepositoryOf(findFailedPull(pod).Image)
+}
 
 // judgePulls reports the registries that fail, and a node that cannot store images.
 func judgePulls(r *check.Report, node *check.Subject, pods group, all []*corev1.Pod) {
@@ -103,7 +96,7 @@ func hasPulledFrom(registry string, pods []*corev1.Pod) bool {
 	for _, pod := range pods {
 		for i := range pod.Status.ContainerStatuses {
 			container := &pod.Status.ContainerStatuses[i]
-			if strings.HasPrefix(container.ImageID, registry+"/") && repositoryOf(container.ImageID) == repositoryOf(container.Image) {
+			if strings.HasPrefix(container.ImageID, registry+"/") && containers.RepositoryOf(container.ImageID) == containers.RepositoryOf(container.Image) {
 				return true
 			}
 		}
