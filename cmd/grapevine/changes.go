@@ -38,15 +38,10 @@ Exits 3 when the agent does not answer.`,
 		Args:    noArgs,
 		RunE: runs(func(ctx context.Context, stdout, stderr io.Writer) (int, error) {
 			var differences []change.Difference
-			code, err := c.getOrReport(ctx, stdout, stderr, web.DifferencesPath, &differences)
-			if err != nil || code != 0 {
-				return code, err
+			if err := c.get(ctx, web.DifferencesPath, &differences); err != nil {
+				return c.reportNoAnswer(stdout, stderr, err)
 			}
-			if c.output.format == "json" {
-				return 0, printJSON(stdout, differences)
-			}
-			_, err = io.WriteString(stdout, report.Differences(c.output.screen(stdout), differences))
-			return 0, err
+			return 0, printResult(c.output, stdout, differences, report.Differences)
 		}),
 	}
 	c.addFlags(cmd)

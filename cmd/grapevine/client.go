@@ -58,11 +58,6 @@ func (c *client) addFlags(cmd *cobra.Command) {
 	completeFlag(cmd, "url", c.completeURL)
 }
 
-// getOrReport reads the JSON at path into v, or reports that the agent does not answer.
-func (c *client) getOrReport(ctx context.Context, stdout, stderr io.Writer, path string, v any) (code int, err error) {
-	return c.reportNoAnswer(stdout, stderr, c.get(ctx, path, v))
-}
-
 // reportNoAnswer prints a noAnswerError and returns the exit code for unknown. It returns other errors. That an
 // agent does not answer is a result like any other, so it goes to stdout; for JSON, which is often written to
 // a file, also to stderr.

@@ -19,6 +19,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/web"
+	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 // historyOptions are the flags of the commands history and changes.
@@ -105,25 +106,20 @@ func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 		if err := o.readFile(ctx, stderr, &events); err != nil {
 			return 0, fmt.Errorf("--file: %w", err)
 		}
-	} else {
-		code, err := o.getOrReport(ctx, stdout, stderr, o.path+"?"+o.parameters().Encode(), &events)
-		if err != nil || code != 0 {
-			return code, err
-		}
+	} else if err := o.get(ctx, o.path+"?"+o.parameters().Encode(), &events); err != nil {
+		return o.reportNoAnswer(stdout, stderr, err)
 	}
-	if o.output.format == "json" {
-		return 0, printJSON(stdout, events)
-	}
+	return 0, printResult(o.output, stdout, events, o.format)
+}
+
+func (o *historyOptions) format(to screen.Screen, events []history.Event) string {
 	if o.query.Changes {
-		_, err := io.WriteString(stdout, report.Changes(o.output.screen(stdout), events))
-		return 0, err
+		return report.Changes(to, events)
 	}
 	if len(events) == 0 && o.query.Node+o.query.Check != "" {
-		_, err := fmt.Fprintln(stdout, "Nothing was wrong, if the names are right: see grapevine members and grapevine check.")
-		return 0, err
+		return "Nothing was wrong, if the names are right: see grapevine members and grapevine check.\n"
 	}
-	_, err := io.WriteString(stdout, report.History(o.output.screen(stdout), events))
-	return 0, err
+	return report.History(to, events)
 }
 
 func (o *historyOptions) readFile(ctx context.Context, stderr io.Writer, events *[]history.Event) error {

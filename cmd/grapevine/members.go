@@ -25,14 +25,10 @@ Exits 3 when the agent does not answer.`,
 		Args:    noArgs,
 		RunE: runs(func(ctx context.Context, stdout, stderr io.Writer) (int, error) {
 			var status diagnosis.Status
-			code, err := c.getOrReport(ctx, stdout, stderr, web.StatusPath, &status)
-			if err != nil || code != 0 {
-				return code, err
+			if err := c.get(ctx, web.StatusPath, &status); err != nil {
+				return c.reportNoAnswer(stdout, stderr, err)
 			}
-			if c.output.format == "json" {
-				return 0, printJSON(stdout, status)
-			}
-			return 0, printMembers(stdout, c.output.screen(stdout), status)
+			return 0, printResult(c.output, stdout, status, formatMembers)
 		}),
 	}
 	c.addFlags(cmd)
@@ -40,7 +36,7 @@ Exits 3 when the agent does not answer.`,
 	return cmd
 }
 
-func printMembers(w io.Writer, to screen.Screen, s diagnosis.Status) error {
+func formatMembers(to screen.Screen, s diagnosis.Status) string {
 	var table screen.Table
 	table.Add("NODE", "UP", "DATA AGE", "ADDRESSES", "WEB", "VERSION")
 	for i := range s.Nodes {
@@ -55,6 +51,5 @@ func printMembers(w io.Writer, to screen.Screen, s diagnosis.Status) error {
 		}
 		table.Add(text.Clip(n.Node, maxText), up, age, strings.Join(n.Addresses, ","), n.Web, n.Version)
 	}
-	_, err := io.WriteString(w, table.Layout(to))
-	return err
+	return table.Layout(to)
 }

@@ -45,6 +45,15 @@ func (o *outputOptions) screen(w io.Writer) screen.Screen {
 	return s
 }
 
+// printResult prints a result as JSON, or as the text that format returns.
+func printResult[T any](o outputOptions, w io.Writer, result T, format func(screen.Screen, T) string) error {
+	if o.format == "json" {
+		return printJSON(w, result)
+	}
+	_, err := io.WriteString(w, format(o.screen(w), result))
+	return err
+}
+
 func screenOf(w io.Writer) screen.Screen {
 	file, isFile := w.(*os.File)
 	if !isFile || !term.IsTerminal(int(file.Fd())) {
