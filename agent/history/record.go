@@ -59,22 +59,7 @@ func (h *History) recordGroups(s *diagnosis.Status) {
 		if cause := h.newest[causeKey(g)]; cause != nil && cause.isOngoing() && !isCause {
 			cause.lastSeen = h.now // it is an effect now, but it has not ended
 		}
-		h.update(observation{
-			Event: Event{
-				Span:    diagnosis.Span{Status: g.Status},
-				Since:   g.Since,
-				Kind:    Group,
-				ID:      g.ID,
-				Nodes:   g.Nodes,
-				Check:   g.Check,
-				Subject: g.Subject,
-				Form:    string(g.Form()),
-				Text:    g.Text,
-				Log:     g.Log,
-				Hints:   g.Hints,
-			},
-			followed: g.Followed,
-		})
+		h.update(observation{Event: eventOf(Group, g, g.Status), followed: g.Followed})
 	}
 }
 
@@ -91,20 +76,26 @@ func addGroups(groups map[string]*diagnosis.Group, g *diagnosis.Group) {
 func (h *History) recordCauses(causes []diagnosis.Cause) {
 	for i := range causes {
 		c := &causes[i]
-		h.update(observation{Event: Event{
-			Span:    diagnosis.Span{Status: c.Severity},
-			Since:   c.Since,
-			Kind:    Cause,
-			ID:      c.ID,
-			Nodes:   c.Nodes,
-			Check:   c.Check,
-			Subject: c.Subject,
-			Form:    string(c.Form()),
-			Text:    strings.TrimSuffix(c.Text+"; "+c.Details, "; "),
-			Summary: c.Text,
-			Log:     c.Log,
-			Hints:   c.Hints,
-		}})
+		event := eventOf(Cause, &c.Group, c.Severity)
+		event.Summary = c.Text
+		event.Text = strings.TrimSuffix(c.Text+"; "+c.Details, "; ")
+		h.update(observation{Event: event})
+	}
+}
+
+func eventOf(kind string, g *diagnosis.Group, status health.Status) Event {
+	return Event{
+		Span:    diagnosis.Span{Status: status},
+		Since:   g.Since,
+		Kind:    kind,
+		ID:      g.ID,
+		Nodes:   g.Nodes,
+		Check:   g.Check,
+		Subject: g.Subject,
+		Form:    string(g.Form()),
+		Text:    g.Text,
+		Log:     g.Log,
+		Hints:   g.Hints,
 	}
 }
 
