@@ -315,8 +315,12 @@ func TestIndex(t *testing.T) {
 	}
 	c := &checker{}
 	got := indexPods([]*corev1.Pod{c.trimPod(c.trimPod(&pod))})["1"]
-	if got.String() != "shop/db" || got.MemoryLimit != 3072 || got.CPULimit != 0 || !slices.Equal(got.Claims, []string{"data", "db-tmp"}) {
+	if got.String() != "shop/db" || got.MemoryLimit != 3072 || !slices.Equal(got.Claims, []string{"data", "db-tmp"}) {
 		t.Errorf("%#v", got)
+	}
+	pod.Spec.Containers[1].Resources.Limits = nil
+	if got := indexPods([]*corev1.Pod{c.trimPod(&pod)})["1"]; got.MemoryLimit != 0 {
+		t.Errorf("a container has no limit, but its pod has %d", got.MemoryLimit)
 	}
 }
 

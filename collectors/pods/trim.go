@@ -27,10 +27,7 @@ func (c *checker) trimPod(pod *corev1.Pod) *corev1.Pod {
 	trimmed.DeletionTimestamp = pod.DeletionTimestamp
 	trimmed.Labels = keepKey(pod.Labels, c.Label)
 	trimmed.Annotations = keepKey(pod.Annotations, corev1.MirrorPodAnnotationKey)
-	trimmed.Spec.Resources = &corev1.ResourceRequirements{Limits: corev1.ResourceList{
-		corev1.ResourceMemory: totalLimit(pod, corev1.ResourceMemory),
-		corev1.ResourceCPU:    totalLimit(pod, corev1.ResourceCPU),
-	}}
+	trimmed.Spec.Resources = &corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: memoryLimit(pod)}}
 	for _, volume := range pod.Spec.Volumes {
 		if podstart.ClaimName(pod, &volume) != "" {
 			trimmed.Spec.Volumes = append(trimmed.Spec.Volumes, volume)
@@ -56,16 +53,16 @@ func keepKey(all map[string]string, key string) map[string]string {
 	return nil
 }
 
-// totalLimit returns the limit of the pod or the sum of those of its containers, and zero if there is none.
-func totalLimit(pod *corev1.Pod, name corev1.ResourceName) resource.Quantity {
+// memoryLimit returns the limit of the pod or the sum of those of its containers, and zero if there is none.
+func memoryLimit(pod *corev1.Pod) resource.Quantity {
 	if pod.Spec.Resources != nil {
-		if limit, found := pod.Spec.Resources.Limits[name]; found {
+		if limit, found := pod.Spec.Resources.Limits[corev1.ResourceMemory]; found {
 			return limit
 		}
 	}
 	var total resource.Quantity
 	for i := range pod.Spec.Containers {
-		limit, found := pod.Spec.Containers[i].Resources.Limits[name]
+		limit, found := pod.Spec.Containers[i].Resources.Limits[corev1.ResourceMemory]
 		if !found {
 			return resource.Quantity{}
 		}
@@ -78,12 +75,10 @@ func totalLimit(pod *corev1.Pod, name corev1.ResourceName) resource.Quantity {
 func indexPods(pods []*corev1.Pod) map[string]nodepods.Pod {
 	byUID := make(map[string]nodepods.Pod, len(pods))
 	for _, pod := range pods {
-		limits := pod.Spec.Resources.Limits
 		entry := nodepods.Pod{
 			Namespace:   pod.Namespace,
 			Name:        pod.Name,
-			MemoryLimit: limits.Memory().Value(),
-			CPULimit:    limits.Cpu().MilliValue(),
+			MemoryLimit: pod.Spec.Resources.Limits.Memory().Value(),
 		}
 		for i := range pod.Spec.Volumes {
 			if claim := podstart.ClaimName(pod, &pod.Spec.Volumes[i]); claim != "" {

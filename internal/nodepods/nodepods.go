@@ -9,7 +9,6 @@ type Pod struct {
 	Namespace, Name string
 	Claims          []string // names of its PersistentVolumeClaims
 	MemoryLimit     int64    // in bytes, of all containers together; 0 if one of them has no limit
-	CPULimit        int64    // in thousandths of a CPU, likewise
 }
 
 // String returns "namespace/name".
