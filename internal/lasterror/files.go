@@ -147,7 +147,7 @@ func unwrap(line string) (text string, written time.Time, isComplete bool) {
 		Log  string    `json:"log"`
 		Time time.Time `json:"time"`
 	}
-	if strings.HasPrefix(line, "{") && json.Unmarshal([]byte(line), &docker) == nil {
+	if json.Unmarshal([]byte(line), &docker) == nil {
 		text, isComplete = strings.CutSuffix(docker.Log, "\n")
 		return text, docker.Time, isComplete
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unicode"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/journal"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/nodefiles/nodefilestest"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
@@ -116,57 +118,6 @@ func TestContainerdWithoutCRI(t *testing.T) {
 	expect(t, Find(t.Context(), files, fault.CRIKind, p), `default_runtime_name = "nvidia"`)
 }
 
-func TestChoice(t *testing.T) {
-	const (
-		klog      = "0101 12:00:00.000000       1 main.go:1] "
-		started   = "I" + klog + "started"
-		habit     = "E" + klog + "no statistics for device 7"
-		forbidden = "E" + klog + `"Failed to watch" err="nodes is forbidden" type="*v1.Node"`
-		refused   = "E" + klog + `Get "https://10.0.0.1:6443/api/v1/nodes": connection refused`
-		exits     = "F" + klog + "bad port"
-	)
-	for name, c := range map[string]struct {
-		form                       fault.Form
-		previous, log, topic, want string
-	}{
-		"new before habitual":     {log: logged(habit, 900) + logged(forbidden, 9, 5) + logged(habit, 3, 1), want: "Failed to watch: nodes is forbidden"},
-		"only habitual":           {log: logged(habit, 900, 3, 1)},
-		"a single error":          {log: logged(forbidden, 5)},
-		"errors that have ended":  {log: logged(forbidden, 70, 60)},
-		"an effect":               {log: logged(refused, 9, 5)},
-		"abandoned requests":      {log: logged(forbidden, 9, 5) + logged("E"+klog+`"Post-timeout activity" method="GET"`, 3, 1), want: "forbidden"},
-		"on the topic":            {log: logged(forbidden, 9) + logged(habit, 5, 1), topic: "watch", want: "forbidden"},
-		"hangs":                   {form: fault.Hangs, log: logged(forbidden, 9, 5)},
-		"killed after an error":   {form: fault.NotRunning, log: logged(started, 900) + logged(habit, 12)},
-		"quiet until it is gone":  {form: fault.NotRunning, log: logged(started, 110) + logged(habit, 100)},
-		"exits after an election": {form: fault.NotRunning, log: logged(started, 35) + logged("E"+klog+"wrong range", 12), want: "wrong range"},
-		"stopped":                 {form: fault.NotRunning, log: logged("E"+klog+`"command failed" err="context canceled"`, 12)},
-		"lost its lease":          {form: fault.NotRunning, log: logged(refused+"\nF"+klog+"leaderelection lost", 12)},
-		"fatal before error":      {form: fault.NotRunning, log: logged(exits+"\n"+habit, 12), want: "bad port"},
-		"exited long ago":         {form: fault.NotRunning, log: logged(exits, 9000), want: "bad port"},
-		"the container before":    {form: fault.NotRunning, previous: logged(exits, 8), log: logged(started, 1), want: "bad port"},
-		"repaired, then killed":   {form: fault.NotRunning, previous: logged(exits, 50), log: logged(started, 40)},
-		"between crashes":         {form: fault.Crashes, previous: logged(exits, 200), log: logged(started, 100), want: "bad port"},
-		"several fatal lines":     {log: logged("[ALERT]    (7) : unknown keyword\n[ALERT]    (7) : errors were found", 5), want: "unknown keyword"},
-		"panic":                   {log: logged("panic: no page\n\ngoroutine 1 [running]:\nmain.failed(0x1)\n\t/error.go:1", 5), want: "panic: no page"},
-		"timeout after a reason":  {log: logged("W"+klog+"failed to connect to :2399\nF"+klog+"context deadline exceeded", 5), want: ":2399"},
-		"logfmt":                  {log: logged(`time="x" level=fatal msg="no plugin" error="bad \"a\"" spec=private`, 5), want: `no plugin: bad "a"`},
-		"JSON of Kubernetes":      {log: logged(`{"ts":1.5,"caller":"run.go:1","msg":"command failed","err":"bad port"}`, 5), want: "bad port"},
-		"level in brackets":       {log: logged("[FATAL] plugin/loop: Loop detected", 5), want: "Loop detected"},
-		"value of several lines":  {log: logged("E"+klog+"\"command failed\" err=<\n\tyaml errors:\n\t  line 3: twice\n >", 5), want: "yaml errors: line 3: twice"},
-		"nested error and secret": {log: logged(exits+strings.Repeat(": a step", 99)+": https://a:hunter2@db", 5), want: "https://a:***@db"},
-		"Docker":                  {log: `{"log":"panic: a"}` + "\n" + `{"log":"b\n","time":"2026-01-01T11:59:59Z"}`, want: "panic: ab"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			files := newNode(t, map[string]string{schedulerLogs + "0.log": c.previous, schedulerLogs + "1.log": c.log})
-			kind := &fault.Kind{Logs: []fault.Log{{SubjectPod: true, Topics: strings.Fields(c.topic)}}}
-			p := problem(c.form)
-			p.Subject = "kube-system/kube-scheduler-cp-1"
-			expect(t, Find(t.Context(), files, kind, p), c.want)
-		})
-	}
-}
-
 func TestEndOfAService(t *testing.T) {
 	event := func(id journal.Event, secondsAgo int) journal.Entry {
 		return journal.Entry{Event: id, Time: noon.Add(-time.Duration(secondsAgo) * time.Second), Invocation: "a", IsFromRoot: true}
@@ -200,6 +151,8 @@ func TestLostConnectionExplainsOnlyAWrongServer(t *testing.T) {
 	files := newNode(t, map[string]string{schedulerLogs + "0.log": logged(line, 9, 5)})
 	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.WrongServer)), "connection refused")
 	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.FailsChecks)), "")
+	files = newNode(t, map[string]string{schedulerLogs + "0.log": logged("I"+klog+"using https://10.0.0.1:6444/api/v1, dial tcp", 9, 5)})
+	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.WrongServer)), "")
 }
 
 func TestLogsOfOthersExplainNothing(t *testing.T) {
@@ -208,6 +161,16 @@ func TestLogsOfOthersExplainNothing(t *testing.T) {
 	p := problem(fault.NotRunning)
 	expect(t, Find(t.Context(), files, fault.DNSKind, p), "")
 	expect(t, Find(t.Context(), files, fault.OverlayKind, p), "here")
+}
+
+func TestNoLineWhileAPartOfTheLogHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files := newNode(t, map[string]string{schedulerLogs + "0.log": logged(exits, 5), schedulerLogs + "1.log": ""})
+		heal := nodefilestest.Hang(t, files, schedulerLogs+"1.log")
+		expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.NotRunning)), "")
+		heal()
+		expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.NotRunning)), "bad port")
+	})
 }
 
 func TestJournalBehindALink(t *testing.T) {
@@ -225,6 +188,10 @@ func TestJournalBehindALink(t *testing.T) {
 		p := problem(fault.FailedService)
 		p.Names = fault.Names{fault.AllUnits: units}
 		expect(t, Find(t.Context(), files, fault.SystemKind, p), want)
+	}
+	try.Must(t, os.WriteFile(files.Path("/run/log/journal/0a/system@2.journal"), content, 0o600))
+	if got := (node{files}).readJournal(t.Context(), journal.WrittenBy, "kubelet.service", 1); len(got) != 1 {
+		t.Errorf("%d entries from two files, the limit is 1", len(got))
 	}
 }
 

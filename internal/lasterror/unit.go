@@ -23,14 +23,26 @@ func (n node) readUnit(ctx context.Context, where distro.Journal) excerpt {
 	entries = slices.DeleteFunc(entries, func(e journal.Entry) bool { return !strings.Contains(e.Message, where.Match) })
 	events := n.readJournal(ctx, journal.About, log.source, maxUnitEvents)
 	log.endings = endingsOf(events)
+	entries = withStartErrors(entries, events)
+	if len(entries) == 0 {
+		return n.readFile("/var/log/"+name+".log", where.Match)
+	}
+	log.records = recordsOf(entries)
+	return log
+}
+
+// withStartErrors adds those events to the entries of a unit that say why it cannot start.
+func withStartErrors(entries, events []journal.Entry) []journal.Entry {
 	for _, e := range events {
 		if isStartError(e) && !slices.Contains(entries, e) {
 			entries = append(entries, e)
 		}
 	}
-	if len(entries) == 0 {
-		return n.readFile("/var/log/"+name+".log", where.Match)
-	}
+	return entries
+}
+
+// recordsOf parses entries of which the newest comes first.
+func recordsOf(entries []journal.Entry) (log records) {
 	slices.Reverse(entries)
 	slices.SortStableFunc(entries, func(a, b journal.Entry) int { return a.Time.Compare(b.Time) })
 	for _, e := range entries {
@@ -40,7 +52,7 @@ func (n node) readUnit(ctx context.Context, where distro.Journal) excerpt {
 		if r.isPlain && e.IsError {
 			r.level = failure
 		}
-		log.records.add(e.Message, r)
+		log.add(e.Message, r)
 	}
 	return log
 }

@@ -1,0 +1,149 @@
+package lasterror
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+)
+
+// Lines of a component.
+const (
+	klog          = "0101 12:00:00.000000       1 main.go:1] "
+	started       = "I" + klog + "started"
+	habit         = "E" + klog + "no statistics for device 7"
+	forbidden     = "E" + klog + `"Failed to watch" err="nodes is forbidden" type="*v1.Node"`
+	refused       = "E" + klog + `Get "https://10.0.0.1:6443/api/v1/nodes": connection refused`
+	exits         = "F" + klog + "bad port"
+	ofPod         = "E" + klog + `"Error syncing pod" err="no such secret" pod="shop/db"`
+	cannotConnect = "W" + klog + "failed to connect to :2399"
+	timesOut      = "F" + klog + "context deadline exceeded"
+	signal        = "I" + klog + "received signal"
+	plain         = "cannot open the database"
+)
+
+// longLog has more lines than are read.
+func longLog(secondsAgo int) string { return strings.Repeat(logged(started, secondsAgo), maxLines+1) }
+
+func TestChoice(t *testing.T) {
+	for name, c := range map[string]struct {
+		form                       fault.Form
+		previous, log, topic, want string
+		began                      int // seconds ago; 0: ten
+		isLate                     bool
+	}{
+		"new before habitual":     {log: logged(habit, 900) + logged(forbidden, 9, 5) + logged(habit, 3, 1), want: "Failed to watch: nodes is forbidden"},
+		"only habitual":           {log: logged(habit, 900, 3, 1)},
+		"a single error":          {log: logged(forbidden, 5)},
+		"errors that have ended":  {log: logged(forbidden, 70, 60)},
+		"an effect":               {log: logged(refused, 9, 5)},
+		"abandoned requests":      {log: logged(forbidden, 9, 5) + logged("E"+klog+`"Post-timeout activity" method="GET"`, 3, 1), want: "forbidden"},
+		"on the topic":            {log: logged(forbidden, 9) + logged(habit, 5, 1), topic: "watch", want: "forbidden"},
+		"hangs":                   {form: fault.Hangs, log: logged(forbidden, 9, 5)},
+		"killed after an error":   {form: fault.NotRunning, log: logged(started, 900) + logged(habit, 12)},
+		"quiet until it is gone":  {form: fault.NotRunning, log: logged(started, 110) + logged(habit, 100)},
+		"exits after an election": {form: fault.NotRunning, log: logged(started, 35) + logged("E"+klog+"wrong range", 12), want: "wrong range"},
+		"stopped":                 {form: fault.NotRunning, log: logged("E"+klog+`"command failed" err="context canceled"`, 12)},
+		"lost its lease":          {form: fault.NotRunning, log: logged(refused+"\nF"+klog+"leaderelection lost", 12)},
+		"fatal before error":      {form: fault.NotRunning, log: logged(exits+"\n"+habit, 12), want: "bad port"},
+		"exited long ago":         {form: fault.NotRunning, log: logged(exits, 9000), want: "bad port"},
+		"the container before":    {form: fault.NotRunning, previous: logged(exits, 8), log: logged(started, 1), want: "bad port"},
+		"repaired, then killed":   {form: fault.NotRunning, previous: logged(exits, 50), log: logged(started, 40)},
+		"between crashes":         {form: fault.Crashes, previous: logged(exits, 200), log: logged(started, 100), want: "bad port"},
+		"several fatal lines":     {log: logged("[ALERT]    (7) : unknown keyword\n[ALERT]    (7) : errors were found", 5), want: "unknown keyword"},
+		"panic":                   {log: logged("panic: no page\n\ngoroutine 1 [running]:\nmain.failed(0x1)\n\t/error.go:1", 5), want: "panic: no page"},
+		"timeout after a reason":  {log: logged("W"+klog+"failed to connect to :2399\nF"+klog+"context deadline exceeded", 5), want: ":2399"},
+		"logfmt":                  {log: logged(`time="x" level=fatal msg="no plugin" error="bad \"a\"" spec=private`, 5), want: `no plugin: bad "a"`},
+		"JSON of Kubernetes":      {log: logged(`{"ts":1.5,"caller":"run.go:1","msg":"command failed","err":"bad port"}`, 5), want: "bad port"},
+		"level in brackets":       {log: logged("[FATAL] plugin/loop: Loop detected", 5), want: "Loop detected"},
+		"value of several lines":  {log: logged("E"+klog+"\"command failed\" err=<\n\tyaml errors:\n\t  line 3: twice\n >", 5), want: "yaml errors: line 3: twice"},
+		"nested error and secret": {log: logged(exits+strings.Repeat(": a step", 99)+": https://a:hunter2@db", 5), want: "https://a:***@db"},
+		"Docker":                  {log: `{"log":"panic: a"}` + "\n" + `{"log":"b\n","time":"2026-01-01T11:59:59Z"}`, want: "panic: ab"},
+
+		// A program that runs.
+		"trouble of one pod":              {log: logged(ofPod, 9, 5)},
+		"one pod, on the topic":           {log: logged(ofPod, 9, 5), topic: "sync", want: "no such secret"},
+		"information with a complaint":    {log: logged("I"+klog+"failed to find a cache", 9, 5)},
+		"warning without a complaint":     {log: logged("W"+klog+"slow request", 9, 5)},
+		"errors of a shutdown":            {log: logged("E"+klog+"context canceled", 9, 5)},
+		"error before warning":            {log: logged(forbidden, 9, 5) + logged(cannotConnect, 3, 1), want: "forbidden"},
+		"new before habitual, on topics":  {log: logged(habit, 900) + logged(forbidden, 5) + logged(habit, 1), topic: "watch statistics", want: "forbidden"},
+		"errors of the start before":      {previous: logged(forbidden, 9, 5) + logged(started, 4), log: logged(started, 1)},
+		"errors before an ordinary fault": {log: logged(forbidden, 300, 5)},
+		"errors before a late fault":      {log: logged(forbidden, 300, 5), isLate: true, want: "forbidden"},
+		"old errors of an old fault":      {began: 600, log: logged(forbidden, 605, 595)},
+		"logged once, when it began":      {began: 600, log: logged(forbidden, 605), topic: "watch", want: "forbidden"},
+		"on the topic, long before":       {log: logged(forbidden, 900), topic: "watch"},
+		"empty line":                      {log: logged(forbidden, 9, 5) + noon.Format(time.RFC3339) + " stderr F\n", want: "forbidden"},
+
+		// Only the end of a long log is read.
+		"habits are not known":         {log: longLog(50) + logged(forbidden, 9, 5)},
+		"nor from the start before":    {previous: longLog(50), log: logged(forbidden, 9, 5)},
+		"habits are known":             {log: longLog(900) + logged(forbidden, 9, 5), want: "forbidden"},
+		"a flood":                      {log: longLog(50) + strings.Repeat(logged(forbidden, 5), 100), want: "forbidden"},
+		"less than a flood":            {log: longLog(50) + strings.Repeat(logged(forbidden, 5), 99)},
+		"a habitual flood":             {log: logged(habit, 900) + strings.Repeat(logged(habit, 5), 100)},
+		"much is logged since a crash": {form: fault.Crashes, previous: logged(exits, 200), log: longLog(100)},
+
+		// Whether the last error has ended a program.
+		"crashes with an error":        {form: fault.Crashes, log: logged(forbidden, 12), want: "forbidden"},
+		"restarted after an error":     {previous: logged(forbidden, 12), log: logged(started, 5), want: "forbidden"},
+		"exits soon after a restart":   {form: fault.NotRunning, previous: logged(started, 900), log: logged(forbidden, 12), want: "forbidden"},
+		"goes on after an error":       {form: fault.NotRunning, log: logged(forbidden, 13) + logged(started, 12)},
+		"has survived the same error":  {form: fault.NotRunning, log: logged(habit, 30, 12)},
+		"ends with the error of a pod": {form: fault.NotRunning, log: logged(ofPod, 12)},
+		"ends with a failed request":   {form: fault.NotRunning, log: logged(refused, 12)},
+		"error after a signal":         {form: fault.NotRunning, log: logged(signal+"\n"+habit, 12)},
+		"error long after a signal":    {form: fault.NotRunning, log: logged(signal, 40) + logged(forbidden, 12), want: "forbidden"},
+		"signal to the start before":   {form: fault.NotRunning, previous: logged(signal, 12), log: logged(forbidden, 12), want: "forbidden"},
+		"errors while it exits":        {form: fault.NotRunning, log: logged(exits+"\n"+started+"\n"+habit, 12), want: "bad port"},
+		"plain line after a long run":  {form: fault.NotRunning, log: logged(started, 900) + logged(plain, 12), want: plain},
+		"plain line at each start":     {form: fault.NotRunning, previous: logged(plain, 9000), log: logged(plain, 12), want: plain},
+
+		// Whether an exit belongs to the fault.
+		"runs after an old exit":      {log: logged(exits, 9000)},
+		"goes on after a fatal line":  {form: fault.NotRunning, log: logged(exits, 9000) + logged(started, 8000)},
+		"restarted at once, long ago": {form: fault.NotRunning, previous: logged(exits, 9000), log: logged(started, 9000)},
+		"longer ago than any backoff": {form: fault.Crashes, previous: logged(exits, 400), log: logged(started, 390)},
+		"still starts after its exit": {began: 100, previous: logged(exits, 105), log: logged(started, 50), want: "bad port"},
+		"has recovered from its exit": {began: 100, previous: logged(exits, 105), log: logged(started, 70)},
+
+		// Which line explains an exit.
+		"an earlier fatal line":          {log: logged("F"+klog+"old", 40) + logged(exits, 5), want: "bad port"},
+		"fatal line of the start before": {previous: logged("F"+klog+"old", 5), log: logged(exits, 5), want: "bad port"},
+		"timeout long after a reason":    {log: logged(cannotConnect, 40) + logged(timesOut, 5)},
+		"reason of the start before":     {previous: logged(cannotConnect, 5), log: logged(timesOut, 5)},
+		"timeout after another one":      {log: logged(cannotConnect+"\nE"+klog+"deadline exceeded\n"+timesOut, 5), want: ":2399"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := newNode(t, map[string]string{schedulerLogs + "0.log": c.previous, schedulerLogs + "1.log": c.log})
+			kind := &fault.Kind{Late: c.isLate, Logs: []fault.Log{{SubjectPod: true, Topics: strings.Fields(c.topic)}}}
+			p := problem(c.form)
+			p.Began = noon.Add(-time.Duration(cmp.Or(c.began, 10)) * time.Second)
+			p.Subject = "kube-system/kube-scheduler-cp-1"
+			expect(t, Find(t.Context(), files, kind, p), c.want)
+		})
+	}
+}
+
+// A plain file does not tell the starts of a program apart.
+func TestChoiceInAFile(t *testing.T) {
+	for name, c := range map[string]struct{ log, want string }{
+		"the same line at each start": {plain + "\n" + plain + "\n", plain},
+		"another line at each start":  {"panic: old\npanic: new\n", "panic: new"},
+		"only line breaks":            {strings.Repeat("\n", maxTail+1), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := newNode(t, map[string]string{"/var/log/chronyd.log": c.log})
+			kind := &fault.Kind{Logs: []fault.Log{{Unit: "chronyd"}}}
+			expect(t, Find(t.Context(), files, kind, problem(fault.NotRunning)), c.want)
+		})
+	}
+}
+
+func TestTerminationMessageOfOneLine(t *testing.T) {
+	expect(t, InTerminationMessage("c", "the volume is full", noon), "the volume is full")
+	expect(t, InTerminationMessage("c", started, noon), "")
+}
