@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,4 +112,21 @@ func TestExport(t *testing.T) {
 			t.Errorf("metrics of a check that is off: %s", got)
 		}
 	})
+}
+
+func TestSeriesAboutTheRunsOfACheck(t *testing.T) {
+	for found, want := range map[*findings][]*check.Metric{
+		{reported: true}:                nil, // it is off
+		{enabled: true}:                 {failuresMetric},
+		{enabled: true, reported: true}: {durationMetric, failuresMetric},
+	} {
+		var got []*check.Metric
+		e := export{receive: func(s series) { got = append(got, s.metric) }}
+		e.addRecord("x", &record{findings: *found}, nil)
+		e.local = true
+		e.addRecord("x", &record{findings: *found}, nil)
+		if len(got) != len(want) || slices.ContainsFunc(want, func(m *check.Metric) bool { return !slices.Contains(got, m) }) {
+			t.Errorf("%+v: got %v, want %v", *found, got, want)
+		}
+	}
 }

@@ -2,8 +2,11 @@ package schedule
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/go-kit/log"
 
@@ -42,5 +45,44 @@ func TestPathThatHangsIsNotAbsent(t *testing.T) {
 		if got := fmt.Sprintf("error: %v, partial: %v", o.err, o.partial); got != want {
 			t.Errorf("%+v: %s", s, got)
 		}
+	}
+}
+
+// optional is a check that looks for a path at each start, and does without it.
+type optional struct {
+	check.Timing
+	starts atomic.Int32
+	err    error
+}
+
+func (o *optional) Start(env *check.Env) (check.Run, error) {
+	o.starts.Add(1)
+	env.Files.Glob("/opt/*")
+	return func(context.Context, *check.Report) error { return nil }, o.err
+}
+
+func TestCheckStartsAgainWhenItsPathResponds(t *testing.T) {
+	files := nodefiles.Files{Root: t.TempDir()}
+	withSchedule(t, Config{Env: check.Env{Files: files}}, func(t *testing.T, s *Schedule) {
+		heal := nodefilestest.Hang(t, files, "/opt")
+		settings := &optional{Timing: every10s}
+		s.SetJobs([]Job{{Configured: settings}})
+		advance(time.Minute)
+		if n := settings.starts.Load(); n != 2 { // the second start knows from the beginning that the path hangs
+			t.Errorf("%d starts while the path hangs", n)
+		}
+		heal()
+		advance(time.Minute)
+		if n := settings.starts.Load(); n != 3 {
+			t.Errorf("%d starts after the path has responded", n)
+		}
+	})
+}
+
+func TestTurnedOffWhateverHangs(t *testing.T) {
+	env := check.Env{Files: nodefiles.Files{Root: t.TempDir()}}
+	nodefilestest.Hang(t, env.Files, "/opt")
+	if o := (&Job{Configured: &optional{err: check.ErrTurnedOff}}).runAnew(t.Context(), env); !errors.Is(o.err, check.ErrTurnedOff) {
+		t.Errorf("got %v", o.err)
 	}
 }

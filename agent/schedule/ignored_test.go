@@ -1,6 +1,8 @@
 package schedule
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,5 +61,26 @@ func TestOnceIgnores(t *testing.T) {
 	results, _ := RunOnce(t.Context(), check.Env{}, []Job{job})
 	if len(results) != 1 || results[0].Status != health.OK || !results[0].Ignored {
 		t.Errorf("results %+v", results)
+	}
+}
+
+func TestOnlyMatchingProblemsAreIgnored(t *testing.T) {
+	job := Job{Ignored: []Ignored{{Subject: "spare *"}}}
+	results := map[string]health.Result{"spare 1": {Status: health.Critical}, "spare 2": {}, "main": {Status: health.Critical}}
+	job.ignoreHarmless(results)
+	for subject, r := range results {
+		if r.Ignored != (subject == "spare 1") {
+			t.Errorf("%s: %+v", subject, r)
+		}
+	}
+}
+
+func TestIncompleteIgnoredIsRefused(t *testing.T) {
+	for key, ignored := range map[string]Ignored{
+		"check": {Subject: "a", Reason: "b"}, "subject": {Check: "a", Reason: "b"}, "reason": {Check: "a", Subject: "b"},
+	} {
+		if err := ignored.Validate(); !strings.HasPrefix(fmt.Sprint(err), key+": missing") {
+			t.Errorf("without %s: %v", key, err)
+		}
 	}
 }

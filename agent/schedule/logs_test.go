@@ -38,15 +38,23 @@ func TestLogsAreReadOnlyForProblemsAndMayHang(t *testing.T) {
 		critical := health.Result{Status: health.Critical}
 		expect(health.Result{}, check.Env{}, 0, false)
 		expect(health.Result{Status: health.Critical, Subject: "harmless"}, check.Env{}, 0, false)
+		expect(health.Result{Status: health.Unknown}, check.Env{}, 0, false)
+		expect(health.Result{Status: health.Critical, Log: &health.LogLine{}}, check.Env{}, 0, true)
 		expect(critical, check.Env{NoLogs: true}, 0, false)
 		expect(health.Result{Status: health.Critical, Log: &health.LogLine{}}, check.Env{NoLogs: true}, 0, false)
 		expect(critical, check.Env{}, 1, false)
+		hangsSince := time.Now()
 		expect(critical, check.Env{}, 1, false) // the first read still hangs
+		if waited := time.Since(hangsSince); waited > 0 {
+			t.Errorf("a second run has waited %v for the disk", waited)
+		}
 		close(disk)
 		synctest.Wait()
 		expect(critical, check.Env{}, 2, true)
 		expect(critical, check.Env{}, 2, true) // not due yet
-		expect(health.Result{}, check.Env{}, 2, false)
+		critical.Names = fault.Names{fault.UnitBlank: "another.service"}
+		expect(critical, check.Env{}, 3, true)
+		expect(health.Result{}, check.Env{}, 3, false)
 	})
 }
 
@@ -108,6 +116,13 @@ func TestLogIsReadForTheFaultOfAnotherCheck(t *testing.T) {
 	report.About("socket", "the runtime").Critical("has no network").Of(fault.OverlayKind).Is(fault.NoPlugin)
 	job := &Job{Check: check.Check{Faults: []*fault.Kind{fault.CRIKind}}}
 	if kind := job.faultWithLog(&report.Close(true).Verdicts[0]); kind != fault.OverlayKind {
+		t.Errorf("got %v", kind)
+	}
+}
+
+func TestLogIsReadForTheSecondFaultOfACheck(t *testing.T) {
+	job := &Job{Check: check.Check{Faults: []*fault.Kind{fault.CRIKind, fault.KubeletKind}}}
+	if kind := job.faultWithLog(&check.Verdict{Result: health.Result{Status: health.Critical, Fault: fault.Kubelet}}); kind != fault.KubeletKind {
 		t.Errorf("got %v", kind)
 	}
 }

@@ -73,11 +73,7 @@ func (s *Schedule) observe(ctx context.Context, checks []string) (found Observat
 		found.Facts = append(found.Facts, o.Facts...)
 		states = append(states, o.States...)
 	}
-	for _, state := range statesByImportance {
-		if slices.Contains(states, state) {
-			found.States = append(found.States, state)
-		}
-	}
+	found.States = byImportance(states)
 	return found, nil
 }
 

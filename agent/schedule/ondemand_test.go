@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -39,5 +40,22 @@ func TestObserveDoesNotRepeatACheckThatHangs(t *testing.T) {
 			}
 		}
 		advance(2 * time.Second)
+	})
+}
+
+func TestObserveSkipsAbsentChecksAndFindsStates(t *testing.T) {
+	withSchedule(t, Config{}, func(t *testing.T, s *Schedule) {
+		cordoned := &fakeCheck{run: func(_ context.Context, n int, r *check.Report) error {
+			if n > 1 {
+				r.State(check.Cordoned)
+			}
+			return nil
+		}}
+		s.SetJobs([]Job{newJob(t, "etcd", &fakeCheck{startErr: check.ErrAbsent}), newJob(t, "kubelet", cordoned)})
+		advance(time.Second)
+		found, err := s.Observe(t.Context(), []string{"etcd", "kubelet"}, time.Second)
+		if err != nil || len(found.Results) > 0 || !slices.Equal(found.States, []check.State{check.Cordoned}) {
+			t.Errorf("got %+v, %v", found, err)
+		}
 	})
 }

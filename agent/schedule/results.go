@@ -58,28 +58,25 @@ func (s *Schedule) States() []check.State {
 	return s.statesLocked()
 }
 
-// statesByImportance has all states, the most important first.
-var statesByImportance = []check.State{check.ShuttingDown, check.Starting, check.Cordoned}
-
-func (s *Schedule) statesLocked() (states []check.State) {
-	for _, state := range statesByImportance {
-		if s.isInStateLocked(state) {
-			states = append(states, state)
-		}
-	}
-	return states
-}
-
-func (s *Schedule) isInStateLocked(state check.State) bool {
-	if state == check.Starting && time.Now().Before(s.cfg.StartedUntil) {
-		return true
+func (s *Schedule) statesLocked() []check.State {
+	var states []check.State
+	if time.Now().Before(s.cfg.StartedUntil) {
+		states = append(states, check.Starting)
 	}
 	for _, rec := range s.records {
-		if slices.Contains(rec.content.States, state) {
-			return true
+		states = append(states, rec.content.States...)
+	}
+	return byImportance(states)
+}
+
+// byImportance returns each of the states once, the most important first.
+func byImportance(states []check.State) (sorted []check.State) {
+	for _, state := range []check.State{check.ShuttingDown, check.Starting, check.Cordoned} {
+		if slices.Contains(states, state) {
+			sorted = append(sorted, state)
 		}
 	}
-	return false
+	return sorted
 }
 
 // excuseProblem returns r as unknown if it is a problem that is expected in one of the states of
