@@ -34,6 +34,7 @@ type cluster struct {
 	nodes    map[string]*corev1.Node
 	failure  int // the status of each response; 0: the API server works
 	requests int
+	isBack   bool // silent members cannot be forgotten
 	warnings int
 }
 
@@ -70,6 +71,9 @@ func (c *cluster) View() (v clusterview.View) {
 func (c *cluster) Candidates(string) []string { return nil }
 
 func (c *cluster) Forget(name string) error {
+	if c.isBack {
+		return errors.New("it is up")
+	}
 	delete(c.agents, name)
 	return nil
 }
@@ -246,5 +250,77 @@ func TestRequestsAreBounded(t *testing.T) {
 	c.runFor(3 * nodesTiming.Interval)
 	if c.requests > 3*(maxLookups+1) || c.agents["n99"] != nil {
 		t.Errorf("%d requests, the deleted node: %v", c.requests, c.agents["n99"])
+	}
+}
+
+func TestAgentThatDoesNotNameItsNode(t *testing.T) {
+	for name, tc := range map[string]struct {
+		agent, itsNode, node, address string
+		wantMissing                   int
+	}{
+		"the same address":         {"host", "", "n", "10.0.0.2", 0},
+		"the same host name":       {"N.example.org", "", "n", "10.0.0.9", 0},
+		"named by other addresses": {"10.0.0.3", "", "10.0.0.4", "10.0.0.9", 1},
+		"it names another Node":    {"n", "first", "n", "10.0.0.2", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster()
+			c.addNode(tc.node, corev1.ConditionTrue).Status.Addresses = []corev1.NodeAddress{{Address: "10.0.0.2"}}
+			c.addAgent(tc.agent, tc.itsNode).Member.Gossip = tc.address + ":7996"
+			if got := c.runFor(time.Minute).Facts.About("").Int(); got != tc.wantMissing {
+				t.Errorf("%d Nodes without an agent", got)
+			}
+		})
+	}
+}
+
+func TestIncompleteListIsNotReported(t *testing.T) {
+	for name, change := range map[string]func(*cluster){
+		"it cannot be read": func(c *cluster) { c.failure = http.StatusInternalServerError },
+		"it is too long":    func(c *cluster) { c.list.Limit = 1 },
+	} {
+		c := newCluster()
+		c.addNode("n", corev1.ConditionTrue)
+		change(c)
+		r := check.NewReport(time.Now)
+		err := c.run(t.Context(), c, r)
+		if content := r.Close(true); err == nil || len(content.Verdicts)+len(content.Facts) > 0 {
+			t.Errorf("%s: %v, %+v", name, err, content)
+		}
+	}
+}
+
+func TestLookupsOfASilentMember(t *testing.T) {
+	for age, want := range map[time.Duration]int{time.Minute: 24, longSilence: 2} {
+		c := newCluster()
+		c.addAgent("etcd-1", "") // it has no Node to ask for
+		c.addNode("n", corev1.ConditionUnknown)
+		agent := c.addAgent("n", "n")
+		agent.Up = false
+		agent.Age = age
+		c.runFor(2 * time.Minute)
+		const lists = 2
+		if lookups := (c.requests - lists) / 2; c.requests != lists+2*want { // each with that of a witness
+			t.Errorf("silent for %v: %d lookups in %d requests, want %d", age, lookups, c.requests, want)
+		}
+	}
+}
+
+func TestOnlyRunningMembersIdentifyTheCluster(t *testing.T) {
+	c := newCluster()
+	c.agents["first"].Up = false
+	c.addAgent("n", "n").Up = false
+	if c.runFor(time.Minute); c.agents["n"] == nil {
+		t.Error("a member was forgotten")
+	}
+}
+
+func TestMemberThatIsBackKeepsItsNode(t *testing.T) {
+	c := newCluster()
+	c.addNode("n", corev1.ConditionTrue).Spec.Taints = []corev1.Taint{{Key: "karpenter.sh/disrupted"}}
+	c.addAgent("n", "n").Up = false
+	c.isBack = true
+	if c.runFor(2 * nodesTiming.Interval); len(c.list.Kept) != 2 {
+		t.Errorf("Nodes: %v", c.list.Kept)
 	}
 }

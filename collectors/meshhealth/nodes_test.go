@@ -1,16 +1,24 @@
 package meshhealth
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-kit/log"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestComparisonWithRealAPIServer(t *testing.T) {
@@ -59,4 +67,42 @@ func TestComparisonWithRealAPIServer(t *testing.T) {
 	if c.agents["deleted"] != nil || c.agents["dead"] == nil {
 		t.Errorf("members: %v", c.agents)
 	}
+}
+
+func TestCredentialsAppearLater(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
+	defer server.Close()
+	var logged strings.Builder
+	env := checktest.Node(t, nil)
+	env.Logger = log.NewLogfmtLogger(&logged)
+	if _, err := (&nodesSettings{}).Start(env); !errors.Is(err, check.NeedsAgent) {
+		t.Fatalf("without an agent: %v", err)
+	}
+	env.Members = newCluster()
+	checker := checktest.Start(t, &nodesSettings{Timing: nodesTiming}, env)
+	now := time.Now()
+	checker.Now = func() time.Time { return now }
+	expectCandidate := func(pause time.Duration, want bool) {
+		t.Helper()
+		now = now.Add(pause)
+		if got := len(checker.Run(t).Facts) > 0; got != want {
+			t.Errorf("after %v: candidate: %v", pause, got)
+		}
+	}
+	expectCandidate(0, false)
+	expectCandidate(searchInterval, false)
+	if strings.Count(logged.String(), "cannot compare") != 1 {
+		t.Errorf("log: %s", &logged)
+	}
+
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	content := `{current-context: c, contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: "` + server.URL + `"}}]}`
+	try.Must(t, os.WriteFile(kubeconfig, []byte(content), 0o600))
+	t.Setenv("KUBECONFIG", kubeconfig)
+	expectCandidate(searchInterval-time.Second, false)
+	now = now.Add(time.Second)
+	checker.Until(t, "it is a candidate", func(s checktest.Seen) bool {
+		now = now.Add(nodesTiming.Interval) // a request may be too slow
+		return len(s.Facts) > 0
+	})
 }

@@ -125,6 +125,20 @@ func (s *scene) addRefused(reason string) {
 	}
 }
 
+// nodeReady gives the Node a condition that has changed some time ago.
+func (s *scene) nodeReady(status string, ago time.Duration) {
+	const format = `{"status": {"conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`
+	s.objects["/nodes/"] = fmt.Sprintf(format, status, s.now.Add(-ago).Format(time.RFC3339))
+}
+
+// reserve gives the Node five addresses for pods, and reserves five.
+func (s *scene) reserve(network string) {
+	s.objects["/nodes/"] = `{"spec": {"podCIDRs": ["fd00::/64", "10.0.0.0/29"]}}`
+	for i := range 5 {
+		s.write(fmt.Sprint(reservations, "/pods/", network, i+2), "")
+	}
+}
+
 // event gives all pods an event.
 func (s *scene) event(reason, message string) {
 	s.objects["/events?"] = fmt.Sprintf(`{"items": [{"reason": %q, "message": %q, "lastTimestamp": %q}]}`, reason, message, s.now.Format(time.RFC3339))
@@ -189,6 +203,46 @@ func TestRequestsAndRepair(t *testing.T) {
 	if s.Index.Stalls() != 2 {
 		t.Error("the runtime is not tested after the repair")
 	}
+}
+
+func TestWhenTheAPIServerIsAsked(t *testing.T) {
+	for name, c := range map[string]struct {
+		arrange      func(*scene)
+		first, later int // requests, also to the runtime; later: after minInquiryPause
+	}{
+		"the status has the error": {func(s *scene) { s.addPull("a", "not found") }, 0, 0},
+		"a refused pod":            {func(s *scene) { s.addRefused("SysctlForbidden") }, 0, 0},
+		"events are denied":        {func(s *scene) { s.addPull("a", "") }, 2, 1},
+		"events can be read": {func(s *scene) {
+			s.addPull("a", "")
+			s.event(pulling, "")
+		}, 2, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			c.arrange(s)
+			s.expect("")
+			s.expect("")
+			first := s.requests
+			s.now = s.now.Add(minInquiryPause)
+			s.expect("")
+			if first != c.first || s.requests-first != c.later {
+				t.Errorf("%d requests, then %d", first, s.requests-first)
+			}
+		})
+	}
+}
+
+func TestMountThatHasSucceededIsNoReason(t *testing.T) {
+	s := newScene(t)
+	s.add("", isCreated)
+	s.event(mountFailed, "failed to fetch token")
+	s.expect("critical pod-start/unprepared")
+	s.pods = nil
+	s.now = s.now.Add(time.Minute)
+	s.addMounted("", 30*time.Second)
+	s.waiting["p0"].next = s.now.Add(time.Minute)
+	s.expect("critical pod-start/no-sandbox")
 }
 
 func TestBackoffKeepsTheError(t *testing.T) {
