@@ -33,6 +33,7 @@ type generated struct {
 	objects map[string][]string // by resource
 	changes map[string]string   // the response to each watch, by resource
 	texts   map[string]string   // other responses, by the last part of the path
+	codes   map[string]int      // of failures, by the last part of the path
 	denied  string              // a resource
 	isDown  bool
 }
@@ -66,6 +67,8 @@ func (g *generated) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case g.isDown:
 		w.WriteHeader(http.StatusServiceUnavailable)
+	case g.codes[resource] != 0:
+		w.WriteHeader(g.codes[resource])
 	case resource == "selfsubjectaccessreviews":
 		body, _ := io.ReadAll(r.Body)
 		fmt.Fprintf(w, `{"status": {"allowed": %v}}`, !bytes.Contains(body, []byte(`"`+g.denied+`"`)))

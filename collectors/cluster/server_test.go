@@ -13,6 +13,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -25,11 +26,17 @@ func serverNode(t *testing.T, flag string) *check.Env {
 func TestKubeletAccess(t *testing.T) {
 	for name, tc := range map[string]struct {
 		flag, lease string
+		node        string // further fields, each after a comma
 		isFault     bool
 	}{
-		"a blocked port":            {flag: "--v=1", isFault: true},
-		"a node that has just died": {flag: "--v=1", lease: `{"spec": {"renewTime": "2026-01-01T12:00:00.000000Z"}}`},
-		"a tunnel":                  {flag: "--egress-selector-config-file=/tunnel.yaml"},
+		"a blocked port":                 {flag: "--v=1", isFault: true},
+		"a node that has just died":      {flag: "--v=1", lease: `{"spec": {"renewTime": "2026-01-01T12:00:00.000000Z"}}`},
+		"a node that is not ready":       {flag: "--v=1", node: `, "spec": {"taints": [{"key": "node.kubernetes.io/not-ready"}]}`},
+		"a new node":                     {flag: "--v=1", node: `, "metadata": {"creationTimestamp": ` + atNoon + `}`},
+		"a virtual node":                 {flag: "--v=1", node: `, "metadata": {"labels": {"type": "kwok"}}`},
+		"another type of address":        {flag: "--kubelet-preferred-address-types=ExternalIP"},
+		"a lease that was never renewed": {flag: "--v=1", lease: "{}"},
+		"a tunnel":                       {flag: "--egress-selector-config-file=/tunnel.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var isOpen atomic.Bool
@@ -43,7 +50,7 @@ func TestKubeletAccess(t *testing.T) {
 			defer kubelet.Close()
 			address := kubelet.Listener.Addr().(*net.TCPAddr)
 			node := fmt.Sprintf(`{"metadata": {"name": "n1"}, "status": {"addresses": [{"type": "InternalIP", "address": "%s"}],
-				"daemonEndpoints": {"kubeletEndpoint": {"Port": %d}}}}`, address.IP, address.Port)
+				"daemonEndpoints": {"kubeletEndpoint": {"Port": %d}}}%s}`, address.IP, address.Port, tc.node)
 			server := serve(t, &generated{objects: map[string][]string{"nodes": {node}}, texts: map[string]string{"n1": tc.lease}})
 			a := startAgent(t, serverNode(t, tc.flag), server.kubeconfig, noon)
 			seen := a.runs(t, 2)
@@ -62,14 +69,17 @@ func TestClients(t *testing.T) {
 		count, runs int
 		want        health.Status
 	}{
-		"lists that queue":         {"0, bot, list, pods", 8, 3, health.Critical},
-		"lists that do not":        {"-1, bot, list, pods", 8, 3, health.Warning},
-		"many lists":               {"-1, bot, list, pods", 16, 3, health.Critical},
-		"writes":                   {"0, bot, create, events", 50, 3, health.Critical},
-		"a controller that starts": {"0, bot, list, pods", 40, 2, health.OK},
-		"a few lists":              {"-1, bot, list, pods", 7, 9, health.OK},
-		"watches":                  {"0, bot, watch, pods", 99, 9, health.OK},
-		"a scheduler that is busy": {"0, system:kube-scheduler, create, pods", 99, 9, health.OK},
+		"lists that queue":          {"0, bot, list, pods", 8, 3, health.Critical},
+		"lists that do not":         {"-1, bot, list, pods", 8, 3, health.Warning},
+		"many lists":                {"-1, bot, list, pods", 16, 3, health.Critical},
+		"writes":                    {"0, bot, create, events", 50, 3, health.Critical},
+		"a controller that starts":  {"0, bot, list, pods", 40, 2, health.OK},
+		"a few lists":               {"-1, bot, list, pods", 7, 9, health.OK},
+		"watches":                   {"0, bot, watch, pods", 99, 9, health.OK},
+		"a controller that is busy": {"0, system:serviceaccount:kube-system:job-controller, create, pods", 99, 9, health.OK},
+		"the API server itself":     {"0, system:apiserver, list, pods", 99, 9, health.OK},
+		"rows without a user":       {"0", 99, 9, health.OK},
+		"a scheduler that is busy":  {"0, system:kube-scheduler, create, pods", 99, 9, health.OK},
 	} {
 		t.Run(name, func(t *testing.T) {
 			table := "RequestIndexInQueue, UserName, Verb, Resource\n" + strings.Repeat(tc.row+"\n", tc.count)
@@ -115,6 +125,44 @@ func TestWebhookCalls(t *testing.T) {
 				seen.Expect(hookName, health.Critical, "answers with an error")
 			} else {
 				expectQuiet(t, seen)
+			}
+		})
+	}
+}
+
+func TestWebhookThatHasFailed(t *testing.T) {
+	backend := httptest.NewTLSServer(nil)
+	defer backend.Close()
+	working := webhookJSON(backend.URL, certificateOf(backend))
+	broken := webhookJSON(backend.URL, []byte("no certificate"))
+	for name, tc := range map[string]struct {
+		webhook, metric string
+		want            health.Status
+		words           string
+	}{
+		"a wrong caBundle": {broken, rejectedMetric, health.Critical, "its caBundle has no certificate"},
+		"it is skipped":    {strings.Replace(broken, `"sideEffects"`, `"failurePolicy": "Ignore", "sideEffects"`, 1), skippedMetric, health.Warning, "is skipped"},
+		"no Service":       {strings.Replace(working, `"url"`, `"service": {"namespace": "a", "name": "gone"}, "other"`, 1), rejectedMetric, health.Critical, "a/gone does not exist"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			labels := fmt.Sprintf("name=%q", hookName)
+			counters := fmt.Sprintf("%s{%s} 5\n", callsMetric, labels)
+			if tc.metric == rejectedMetric {
+				labels += `,error_type="calling_webhook_error"`
+			}
+			server := serve(t, &generated{
+				objects: map[string][]string{"validatingwebhookconfigurations": {tc.webhook}},
+				texts:   map[string]string{"metrics": counters + fmt.Sprintf("%s{%s} 5\n", tc.metric, labels)},
+				codes:   map[string]int{"gone": http.StatusNotFound},
+			})
+			a := startAgent(t, emptyNode(t), server.kubeconfig, noon)
+			expectQuiet(t, a.runs(t, 1))
+			if verdict := a.runs(t, 1).Expect(hookName, tc.want, tc.words); verdict.Form != fault.Misconfigured {
+				t.Errorf("the form is %q", verdict.Form)
+			}
+			server.change(func() { server.objects["validatingwebhookconfigurations"] = []string{working} })
+			if seen := a.runs(t, 1); len(seen.Verdict(hookName).Findings) > 0 || a.runs(t, 1).Verdict(hookName).Subject != "" {
+				t.Errorf("after the repair: %+v", seen.Verdicts)
 			}
 		})
 	}

@@ -17,10 +17,15 @@ import (
 
 	"github.com/go-kit/log"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
@@ -281,5 +286,38 @@ func TestServiceAccountWatchesWhatTheKubeletMayNot(t *testing.T) {
 	defer cancel()
 	if pods, _, err := watch.List(ctx); len(pods) != 1 || pods[0].Name != "account" {
 		t.Errorf("%v, %v", pods, err)
+	}
+}
+
+// The Node authorizer denies a kubelet events, the objects of other nodes, and EndpointSlices.
+func TestKubeletAtARealAPIServer(t *testing.T) {
+	server := real.NeedAPIServer(t, real.APIServerOptions{ExtraArgs: []string{"--enable-admission-plugins=NodeRestriction"}})
+	kubeconfig, err := server.KubeconfigFor("system:node:n1", "system:nodes")
+	try.Must(t, err)
+	n := newTestNode(t)
+	config, err := clientcmd.LoadFromFile(kubeconfig)
+	try.Must(t, err)
+	try.Must(t, clientcmdapi.FlattenConfig(config))
+	try.Must(t, clientcmd.WriteToFile(*config, n.files.Path(kubeletKubeconfig)))
+	alone := n.client(Options{})
+	try.Must(t, alone.Ping(t.Context()))
+
+	n.addServiceAccount(nil)
+	readServiceAccount = func() (*rest.Config, error) { return clientcmd.BuildConfigFromFlags("", server.Kubeconfig) }
+	inPod := n.client(Options{})
+	other := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n2"}}
+	try.Must(t, n.client(Options{ServiceAccount: true}).Call(t.Context(), http.MethodPost, "/api/v1/nodes", other, nil))
+	for _, path := range []string{"/api/v1/namespaces/default/events", "/api/v1/nodes/n2", "/api/v1/pods", "/apis/discovery.k8s.io/v1/endpointslices"} {
+		if err := alone.Get(t.Context(), path, nil); !apierrors.IsForbidden(err) {
+			t.Errorf("%s without a service account: %v", path, err)
+		}
+		try.Must(t, inPod.Get(t.Context(), path, nil))
+	}
+	patch := StrategicMergePatch{RawMessage: []byte("{}")}
+	if err := inPod.Call(t.Context(), http.MethodPatch, "/api/v1/nodes/n2/status", patch, nil); !apierrors.IsForbidden(err) {
+		t.Errorf("changing another Node: %v", err)
+	}
+	if _, err := inPod.Node(t.Context(), "n3"); !apierrors.IsNotFound(err) {
+		t.Errorf("a missing Node: %v", err)
 	}
 }
