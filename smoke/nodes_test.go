@@ -2,11 +2,14 @@ package smoke
 
 import (
 	"fmt"
+	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestFindSkipReason(t *testing.T) {
@@ -19,6 +22,11 @@ func TestFindSkipReason(t *testing.T) {
 	}{
 		{"", addTaint(corev1.TaintEffectPreferNoSchedule)},
 		{"tainted own:NoSchedule", addTaint(corev1.TaintEffectNoSchedule)},
+		{"tainted own:NoExecute", addTaint(corev1.TaintEffectNoExecute)},
+		{"", func(n *corev1.Node) {
+			n.Status.NodeInfo = corev1.NodeSystemInfo{OperatingSystem: "linux", Architecture: runtime.GOARCH}
+		}},
+		{"being removed", func(n *corev1.Node) { n.DeletionTimestamp = &metav1.Time{} }},
 		{"cordoned", func(n *corev1.Node) { n.Spec.Unschedulable = true }},
 		{"running windows", func(n *corev1.Node) { n.Status.NodeInfo.OperatingSystem = "windows" }},
 		{"of the architecture s390x, and the image is for", func(n *corev1.Node) { n.Status.NodeInfo.Architecture = "s390x" }},
@@ -35,6 +43,40 @@ func TestFindSkipReason(t *testing.T) {
 		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%q, want %q", got, c.want)
 		}
+	}
+}
+
+func TestSelectNodes(t *testing.T) {
+	const ready = `"status": {"conditions": [{"type": "Ready", "status": "True"}]}`
+	twoPages := map[string]string{
+		"":     `{"metadata": {"continue": "next"}, "items": [{"metadata": {"name": "a"}, ` + ready + `}, {"metadata": {"name": "b"}}]}`,
+		"next": `{"items": [{"metadata": {"name": "c"}, ` + ready + `}]}`,
+	}
+	for name, c := range map[string]struct {
+		pages                 map[string]string // by their token
+		wanted                []string
+		wantNodes, wantReason string
+	}{
+		"all pages":        {twoPages, nil, "a c", ""},
+		"one by name":      {twoPages, []string{"c"}, "c", ""},
+		"a wrong name":     {twoPages, []string{"d"}, "", "there is no node d"},
+		"none can be used": {twoPages, []string{"b"}, "", "none of the 1 nodes can be used: b is not ready"},
+		"no nodes":         {map[string]string{"": "{}"}, nil, "", "the cluster has no nodes"},
+		"another server":   {map[string]string{"": "<html>"}, nil, "", `is no object of Kubernetes: "<html>"; ` + WithoutCluster},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newFakeRun(t, func(w http.ResponseWriter, request *http.Request) {
+				fmt.Fprint(w, c.pages[request.FormValue("continue")])
+			})
+			r.report.Nodes = nil
+			r.mayHaveObjects = false
+			r.options.Nodes = c.wanted
+			v := r.selectNodes(t.Context())
+			nodes := strings.Join(slices.Sorted(slices.Values(r.report.Nodes)), " ")
+			if nodes != c.wantNodes || !strings.HasSuffix(v.reason, c.wantReason) || v.passed() != (c.wantReason == "") {
+				t.Errorf("nodes %q: %s", nodes, v.reason)
+			}
+		})
 	}
 }
 

@@ -2,6 +2,8 @@ package smoke
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // TestExplainPod has pods that wait for each component that takes part in starting them.
@@ -78,6 +81,12 @@ func TestExplainPod(t *testing.T) {
 			wantStatus: health.Critical,
 			wantReason: "the image localhost/grapevine:1 is missing, and was not pulled in time",
 		},
+		"only an event names the failed pull": {
+			edit:       inState(corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}}),
+			events:     []corev1.Event{warn("Failed", "Error: RegistryUnavailable")},
+			wantStatus: health.Critical,
+			wantReason: "is missing, and was not pulled in time: Failed, Error: RegistryUnavailable",
+		},
 		"crashed": {
 			edit:       inState(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 2, Reason: "Error", Message: "no task"}}),
 			wantStatus: health.Critical,
@@ -116,6 +125,39 @@ func TestExplainPod(t *testing.T) {
 				t.Errorf("%v: %s", v.status, v.reason)
 			}
 		})
+	}
+}
+
+func TestStatesOfAPod(t *testing.T) {
+	container := func(state string) string {
+		return `"containerStatuses": [{"name": "` + containerName + `", "state": {` + state + `}}]`
+	}
+	const address = `"podIPs": [{"ip": "10.0.0.2"}], `
+	type states struct{ runs, succeeded, failed bool }
+	for status, want := range map[string]states{
+		``:                                   {},
+		`"phase": "Failed"`:                  {failed: true},
+		container(`"running": {}`):           {},
+		address + container(`"running": {}`): {runs: true},
+		address + container(`"waiting": {"reason": "ContainerCreating"}`): {},
+		container(`"waiting": {"reason": "ErrImagePull"}`):                {failed: true},
+	} {
+		var pod corev1.Pod
+		try.Must(t, json.Unmarshal([]byte("{"+status+"}"), &pod.Status))
+		if got := (states{isRunning(&pod), hasSucceeded(&pod), hasFailed(&pod)}); got != want {
+			t.Errorf("%s: %+v", status, got)
+		}
+	}
+}
+
+func TestNodeWithoutAProblem(t *testing.T) {
+	for _, conditions := range []string{``, `{"type": "Ready", "status": "True", "message": "kubelet is ready"}`} {
+		r := newFakeRun(t, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"status": {"conditions": [%s]}}`, conditions)
+		})
+		if got := r.readNodeProblem(t.Context(), "n1"); got != "" {
+			t.Errorf("%s: %q", conditions, got)
+		}
 	}
 }
 

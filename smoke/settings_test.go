@@ -26,6 +26,16 @@ func TestSettings(t *testing.T) {
 		{`image: "a;b" is not a valid`, func(s *Settings) { s.Image = "a;b" }},
 		{`pull_policy: "never" is not one of IfNotPresent`, func(s *Settings) { s.PullPolicy = "never" }},
 		{`priority_class: "High" is not a valid`, func(s *Settings) { s.PriorityClass = "High" }},
+		{`namespace: "default" has other pods`, func(s *Settings) { s.Namespace = "default" }},
+		{`image: "ä" is not a valid`, func(s *Settings) { s.Image = "ä" }},
+		{`image: "aaa`, func(s *Settings) { s.Image = strings.Repeat("a", 501) }},
+		{`pull_secrets: "No" is not a valid`, func(s *Settings) { s.PullSecrets = []string{"No"} }},
+		{`steps.storage_class: "No" is not a valid`, func(s *Settings) { s.Steps.StorageClass = "No" }},
+		{"", func(s *Settings) {
+			s.Steps.Volume = true
+			s.Steps.StorageClass = "fast"
+		}},
+		{"patience: 6m0s is not between", func(s *Settings) { s.Patience = 6 * time.Minute }},
 		{"patience: 1s is not between", func(s *Settings) { s.Patience = time.Second }},
 		{"deadline: 40s is less than three times", func(s *Settings) { s.Deadline = 40 * time.Second }},
 		{"steps.storage_class: needs volume: true", func(s *Settings) { s.Steps.StorageClass = "fast" }},
