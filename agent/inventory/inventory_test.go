@@ -78,6 +78,9 @@ func TestChangesAcrossRestart(t *testing.T) {
 		{"plugin", "rm opt/cni/bin/bridge", "/opt/cni/bin (program bridge removed)"},
 		{"sysctl", "echo 0 >proc/sys/net/ipv4/ip_forward", "net.ipv4.ip_forward (1 to 0)"},
 		{"reboot", "echo 2 >proc/sys/kernel/random/boot_id", "machine (rebooted)"},
+		{"boot not known", "rm proc/sys/kernel/random/boot_id", ""},
+		{"directory of backups", "mkdir etc/kubernetes/manifests/old", ""},
+		{"CNI configuration", "mkdir -p etc/cni/net.d; echo {} >etc/cni/net.d/a.conf", "/etc/cni/net.d/a.conf (new file)"},
 		{"same content", "cp $M new; mv new $M", ""},
 		{"file of an editor", "touch etc/kubernetes/manifests/.swp", ""},
 		{"unreadable", "rm $M; mkfifo $M", ""},
@@ -189,5 +192,31 @@ func TestOnlyChangesNeedAClockReference(t *testing.T) {
 		if got := snapshot.FactsOf(health.ClockReference); len(got) != want {
 			t.Errorf("with a change at %v: %v", lastChange, got)
 		}
+	}
+}
+
+func TestFilesTellWhenTheyChanged(t *testing.T) {
+	for _, script := range []string{"echo 22 >opt/cni/bin/bridge", "rm $M"} {
+		tracker := newTracker(t)
+		tracker.state.Scanned = time.Now().Add(timeResolution) // so that no earlier time of a file is taken
+		edit(t, tracker, script)
+		if changes := tracker.state.Changes; len(changes) != 1 || changes[0].Noticed {
+			t.Errorf("after %q: %+v", script, changes)
+		}
+	}
+}
+
+func TestHugeFileIsASavedGap(t *testing.T) {
+	tracker := newTracker(t)
+	edit(t, tracker, "truncate -s 1G $M")
+	if _, isSaved := tracker.load().Skipped[manifest]; !isSaved || tracker.skipped[manifest] != tooLarge {
+		t.Errorf("saved: %v; skipped: %v", isSaved, tracker.skipped)
+	}
+}
+
+func TestFileOfTheRuntimeIsCompared(t *testing.T) {
+	facts := newTracker(t).facts
+	if got := facts.About("runtime-file /etc/containerd/config.toml").Value; !strings.HasPrefix(got, "checksum ") {
+		t.Errorf("the facts are %v", facts)
 	}
 }

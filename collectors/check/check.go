@@ -152,7 +152,7 @@ type Mesh interface {
 // Members is for checks that work for the whole cluster.
 type Members interface {
 	View() clusterview.View
-	// Candidates returns the other nodes that are up and have the fact asker.CanAsk for a job.
+	// Candidates returns the other nodes that are up and have the fact health.CanAsk for a job.
 	Candidates(job string) []string
 	// Forget removes a silent node from the mesh. It fails if the node is up.
 	Forget(node string) error
