@@ -92,7 +92,7 @@ func TestStepsFitTheNode(t *testing.T) {
 		}},
 		{"a worker complains of the API server", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "10.0.0.9:6443", Node: node("kubeadm", false), Server: server}, []Step{
 			{"On cp-1: Restart kube-apiserver.", "crictl stop $(crictl ps -q --name '^kube-apiserver$')"},
-			{"On cp-1: If kube-apiserver hangs again, read its log.", "ls -t /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log | head -1 | xargs -r tail -n 30"},
+			{"On cp-1: If kube-apiserver hangs again, read its log.", "ls -t /var/log/pods/kube-system_kube-*/kube-apiserver/*.log | head -1 | xargs -r tail -n 30"},
 		}},
 		{"a worker complains of its load balancer", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "127.0.0.1:6444", Node: node("k3s", false), Server: node("k3s", true)}, []Step{
 			{"On n1: Restart kube-apiserver. Pods keep running. The whole control plane of this node restarts.", "systemctl restart k3s"},

@@ -1,6 +1,9 @@
 package distro
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Log is where a component logs: a Journal, a File or a Container.
 type Log interface {
@@ -29,7 +32,8 @@ func (c Container) Pattern() string {
 	if c.Namespace != "" {
 		return "/var/log/pods/" + c.Namespace + "_*/" + string(c.Program) + "/*.log"
 	}
-	return "/var/log/pods/kube-system_" + string(c.Program) + "-*/" + string(c.Program) + "/*.log"
+	firstWord, _, _ := strings.Cut(string(c.Program), "-") // the whole name twice would not fit on a terminal
+	return "/var/log/pods/kube-system_" + firstWord + "-*/" + string(c.Program) + "/*.log"
 }
 
 // How much of a log is shown: fewer lines if they are long.
