@@ -22,6 +22,8 @@ type expectation struct {
 	Effects []matcher `json:"not_causes"`
 	// Others are true, but have nothing to do with the story.
 	Others []matcher `json:"also_ok"`
+	// Tree has all causes with their effects, and what is unexplained. Only the injected faults have it.
+	Tree []string `json:"tree"`
 }
 
 // matcher describes a cause. What it leaves out may be anything.
@@ -158,7 +160,7 @@ var judgedWrongly = map[string]string{
 	"102-bad-sectors-below-etcd": "apiserver on k3s-server10 is an effect",
 }
 
-// TestIncidents diagnoses incidents whose causes are known from public reports.
+// TestIncidents diagnoses incidents whose causes are known from public reports, or were injected.
 func TestIncidents(t *testing.T) {
 	for _, one := range readIncidents(t) {
 		t.Run(one.name, func(t *testing.T) {
@@ -166,6 +168,9 @@ func TestIncidents(t *testing.T) {
 			faults := strings.Join(one.grade(one.status.Causes), "\n")
 			if faults != judgedWrongly[one.name] {
 				t.Errorf("%s, want %q", faults, judgedWrongly[one.name])
+			}
+			if one.Tree != nil && !slices.Equal(tree(&one.status), one.Tree) {
+				t.Errorf("want\n%s", strings.Join(one.Tree, "\n"))
 			}
 			if t.Failed() {
 				t.Logf("%s\n%s", one.Story, strings.Join(tree(&one.status), "\n"))
