@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 )
@@ -63,7 +63,8 @@ func (l *List[Object, Summary]) ReadPage(ctx context.Context, api Getter) (isLas
 		Items    []json.RawMessage
 	}
 	if err := api.Get(ctx, l.Path+"?"+query.Encode(), &page); err != nil {
-		refusesToken := apierrors.IsResourceExpired(err) || apierrors.IsGone(err) || apierrors.IsBadRequest(err)
+		apiErr, ok := errors.AsType[*Error](err)
+		refusesToken := ok && slices.Contains([]int{http.StatusGone, http.StatusBadRequest}, apiErr.Code)
 		if refusesToken {
 			l.nextPage = ""
 		}

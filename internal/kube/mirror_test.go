@@ -15,11 +15,12 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
-// pagedServer has a Node for each letter, and one on each page. Its watches report no change.
+// pagedServer has a Node for each letter, and one on each page.
 type pagedServer struct {
 	mu       sync.Mutex
 	names    string
-	failure  int // the status of the next response; 0: none
+	failure  int    // the status of the next response; 0: none
+	changes  string // the response to the next watch
 	requests int
 }
 
@@ -31,7 +32,10 @@ func (s *pagedServer) serve(w http.ResponseWriter, r *http.Request) {
 	case s.failure != 0:
 		w.WriteHeader(s.failure)
 		s.failure = 0
-	case r.FormValue("watch") == "":
+	case r.FormValue("watch") != "":
+		fmt.Fprint(w, s.changes)
+		s.changes = ""
+	default:
 		i, _ := strconv.Atoi(r.FormValue("continue"))
 		next := ""
 		if i+1 < len(s.names) {
@@ -107,4 +111,11 @@ func TestMirror(t *testing.T) {
 		t.Errorf("%d requests", requests)
 	}
 	expect("when the version is too old", 1, "y")
+
+	server.mu.Lock()
+	server.changes = `{"type": "ADDED", "object": {"metadata": {"name": "z", "resourceVersion": "2"}}}
+{"type": "DELETED", "object": {"metadata": {"name": "y", "resourceVersion": "3"}}}
+`
+	server.mu.Unlock()
+	expect("after changes", 1, "z")
 }

@@ -132,9 +132,9 @@ func (n *testNode) expect(want string, wantConnections int, clients ...*Client) 
 func (n *testNode) sendAtOnce(client *Client, count int) {
 	var responses []*http.Response
 	for range count {
-		response, err := client.credentials.reusing.Get(n.server.URL) //nolint:bodyclose // see below
+		response, err := client.credentials.reusing.Get(n.server.URL)
 		try.Must(n.t, err)
-		responses = append(responses, response)
+		responses = append(responses, response) //nolint:bodyclose // see below
 	}
 	for _, response := range responses {
 		_, err := io.Copy(io.Discard, response.Body)
@@ -183,6 +183,30 @@ func TestLoginIsShared(t *testing.T) {
 	n.expect("not for xx", 2, first)
 	checkFilesNow(second)
 	n.expect("xxx", 3, first, second)
+}
+
+// Two clients have logged in at the same time.
+func TestPoolKeepsTheFirstLogin(t *testing.T) {
+	var pool Pool
+	first := &httpClient{transport: &http.Transport{}}
+	pool.add(poolKey{}, first)
+	if pool.add(poolKey{}, &httpClient{}) != first || first.isOutdated.Load() {
+		t.Error("the second one has replaced it")
+	}
+	if pool.add(poolKey{}, &httpClient{fingerprint: "changed"}) == first || !first.isOutdated.Load() {
+		t.Error("it stays in use after its files have changed")
+	}
+}
+
+func TestCloseIncludesTheServiceAccount(t *testing.T) {
+	n := newTestNode(t)
+	n.addServiceAccount(nil)
+	n.setCode("node", http.StatusForbidden)
+	client := n.client(Options{})
+	client.Close()
+	n.expect("account", 2, client)
+	client.Close()
+	n.expect("account", 4, client)
 }
 
 func TestRejectedCredentialsAreTriedAgain(t *testing.T) {
@@ -274,18 +298,42 @@ func TestServiceAccountUsesTheServerOfTheKubelet(t *testing.T) {
 	n.addServiceAccount(nil)
 	n.setCode("node", http.StatusForbidden)
 	n.expect("account", 2, n.client(Options{}), n.client(Options{ServiceAccount: true}))
+
+	// A client that only falls back to the service account does not know that the kubelet's server works.
+	n.setUser(loginProgram("exit 1"))
+	n.expect("the server could not find the requested resource", 2, n.client(Options{}))
 }
 
 func TestServiceAccountWatchesWhatTheKubeletMayNot(t *testing.T) {
-	n := newTestNode(t)
-	n.addServiceAccount(nil)
-	n.setCode("node", http.StatusForbidden)
-	watch := n.client(Options{}).WatchPods("", func(pod *corev1.Pod) *corev1.Pod { return pod })
-	defer watch.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if pods, _, err := watch.List(ctx); len(pods) != 1 || pods[0].Name != "account" {
-		t.Errorf("%v, %v", pods, err)
+	for name, c := range map[string]struct {
+		code       int
+		hasAccount bool
+		want       string // the name of the pod, or the end of the error
+	}{
+		"allowed":            {http.StatusOK, true, "node"},
+		"denied":             {http.StatusForbidden, true, "account"},
+		"no service account": {http.StatusForbidden, false, "did not list pods: not for node"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newTestNode(t)
+			if c.hasAccount {
+				n.addServiceAccount(nil)
+			}
+			n.setCode("node", c.code)
+			watch := n.client(Options{}).WatchPods("", func(pod *corev1.Pod) *corev1.Pod { return pod })
+			defer watch.Close()
+			try.Until(t, "the watch has "+c.want, func(ctx context.Context) error {
+				ctx, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+				defer cancel()
+				pods, _, err := watch.List(ctx)
+				hasPod := len(pods) == 1 && pods[0].Name == c.want
+				isDenied := apierrors.IsForbidden(err) && strings.HasSuffix(err.Error(), c.want)
+				if hasPod || isDenied {
+					return nil
+				}
+				return fmt.Errorf("pods %v: %w", pods, err)
+			})
+		})
 	}
 }
 
