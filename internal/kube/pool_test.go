@@ -3,7 +3,6 @@ package kube
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -130,16 +129,15 @@ func (n *testNode) expect(want string, wantConnections int, clients ...*Client) 
 
 // sendAtOnce needs count connections: a response that is not read yet holds one.
 func (n *testNode) sendAtOnce(client *Client, count int) {
-	var responses []*http.Response
-	for range count {
-		response, err := client.credentials.reusing.Get(n.server.URL)
-		try.Must(n.t, err)
-		responses = append(responses, response) //nolint:bodyclose // see below
+	if count == 0 {
+		return
 	}
-	for _, response := range responses {
-		_, err := io.Copy(io.Discard, response.Body)
-		try.Must(n.t, errors.Join(err, response.Body.Close()))
-	}
+	response, err := client.credentials.reusing.Get(n.server.URL)
+	try.Must(n.t, err)
+	defer response.Body.Close()
+	n.sendAtOnce(client, count-1)
+	_, err = io.Copy(io.Discard, response.Body)
+	try.Must(n.t, err)
 }
 
 func checkFilesNow(clients ...*Client) {
