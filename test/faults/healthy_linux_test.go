@@ -1,6 +1,8 @@
 package faults
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // withoutFaults has a cluster in which nothing happens, and one in which operators do their usual work.
@@ -39,31 +42,26 @@ const recoveryTimeout = 4 * time.Minute
 func (c *cluster) awaitHealthy(t *testing.T, f fault) {
 	t.Helper()
 	strict := f.Inject == nil
-	deadline := time.Now().Add(recoveryTimeout)
-	for {
+	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
+	defer cancel()
+	try.Must(t, try.Every(time.Second).Wait(ctx, "a healthy cluster before "+f.Name, func(context.Context) error {
 		_, status, err := c.queryStatus(t.Context(), "cp-1")
-		var complaints []string
 		if err != nil {
-			complaints = []string{fmt.Sprintf("the agent of cp-1 does not answer: %v", err)}
-		} else {
-			complaints = unhealthy(status, strict)
-			if missing := len(c.Nodes) - len(status.Nodes); missing > 0 {
-				complaints = append(complaints, fmt.Sprintf("%d of %d agents do not run", missing, len(c.Nodes)))
-			}
-			if !c.smokeDisturbed.IsZero() && !hasPassedSmokeTest(status, c.smokeDisturbed) {
-				complaints = append(complaints, "no smoke test has succeeded since the previous fault")
-			}
+			return fmt.Errorf("the agent of cp-1 does not answer: %w", err)
 		}
-		if len(complaints) == 0 {
-			c.smokeDisturbed = time.Time{}
-			return
+		complaints := unhealthy(status, strict)
+		if missing := len(c.Nodes) - len(status.Nodes); missing > 0 {
+			complaints = append(complaints, fmt.Sprintf("%d of %d agents do not run", missing, len(c.Nodes)))
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the cluster has not been healthy for %v, so %s is not injected:\n%s",
-				recoveryTimeout, f.Name, strings.Join(complaints, "\n"))
+		if !c.smokeDisturbed.IsZero() && !hasPassedSmokeTest(status, c.smokeDisturbed) {
+			complaints = append(complaints, "no smoke test has succeeded since the previous fault")
 		}
-		time.Sleep(time.Second)
-	}
+		if len(complaints) > 0 {
+			return errors.New(strings.Join(complaints, "\n"))
+		}
+		return nil
+	}))
+	c.smokeDisturbed = time.Time{}
 }
 
 // hasPassedSmokeTest reports whether the latest smoke test began after a moment, and has succeeded. After an outage,

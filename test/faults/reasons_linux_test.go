@@ -2,7 +2,9 @@ package faults
 
 import (
 	"bufio"
+	"context"
 	"flag"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -90,17 +92,23 @@ func (c *cluster) followCommands(t *testing.T) {
 func (c *cluster) awaitRecovery(t *testing.T) (remaining []string) {
 	t.Helper()
 	began := time.Now()
-	for ; time.Since(began) < *patience; time.Sleep(time.Second) {
+	ctx, cancel := context.WithTimeout(t.Context(), *patience)
+	defer cancel()
+	err := try.Every(time.Second).Wait(ctx, "a healthy cluster before this test", func(context.Context) error {
 		_, status, err := c.queryAnswer(t.Context(), c.observer)
 		if err != nil {
-			continue
+			return err
 		}
 		remaining = complaintIDs(status)
-		if status.Partition.Up == len(c.Nodes) && len(unhealthy(status, false)) == 0 {
-			t.Logf("healthy after %.0f s", time.Since(began).Seconds())
-			return remaining
+		if complaints := unhealthy(status, false); status.Partition.Up != len(c.Nodes) || len(complaints) > 0 {
+			return fmt.Errorf("%d nodes are up, with the complaints %q", status.Partition.Up, complaints)
 		}
+		return nil
+	})
+	if err != nil {
+		t.Errorf("%v\n%s", err, c.readScreen(t))
+		return remaining
 	}
-	t.Errorf("the cluster is not healthy before this test:\n%s", c.readScreen(t))
+	t.Logf("healthy after %.0f s", time.Since(began).Seconds())
 	return remaining
 }
