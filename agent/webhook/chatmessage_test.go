@@ -57,7 +57,7 @@ func TestIncidentsInChats(t *testing.T) {
 			c := a.Cause
 			a.IsPresent = true
 			shown := show(t, server, format, alertNews{a, false})
-			wantParts(t, shown, c.Summary, c.Text, c.Nodes[0], c.Avoid, "cluster=paris", string(a.Annotations["runbook_url"]))
+			wantParts(t, shown, c.Summary, c.Text, c.Places()[0], c.Avoid, "cluster=paris", string(a.Annotations["runbook_url"]))
 			if len(c.Next) > 0 {
 				wantParts(t, shown, c.Next[0].Text, c.Next[0].Command)
 			}
