@@ -61,50 +61,35 @@ func (a *Agent) startParts(ctx context.Context, group *errgroup.Group, hangups <
 	group.Go(func() error { return web.Serve(ctx, a.mesh.HTTP(), passedOnHandler, "", a.cfg.Logger) })
 	group.Go(func() error { return a.mesh.Run(ctx) })
 	group.Go(func() error { return a.echo.Run(ctx) })
-	group.Go(func() error { return a.alerts.Run(ctx) })
-	group.Go(func() error { return a.webhooks.Run(ctx) })
-	group.Go(func() error { return a.remote.Run(ctx) })
 	group.Go(func() error { return a.watchAddress(ctx) })
-	group.Go(func() error {
+
+	// The other parts never make the agent fail.
+	start := func(part func(context.Context)) {
+		group.Go(func() error {
+			part(ctx)
+			return nil
+		})
+	}
+	start(a.alerts.Run)
+	start(a.webhooks.Run)
+	start(a.remote.Run)
+	start(func(ctx context.Context) {
 		if err := a.schedule.Run(ctx); err != nil { // a check that hangs is no failure of the agent
 			level.Warn(a.cfg.Logger).Log("msg", "stopping", "err", err)
 		}
-		return nil
 	})
-	group.Go(func() error {
-		a.history.Run(ctx)
-		return nil
-	})
-	group.Go(func() error {
+	start(a.history.Run)
+	start(func(ctx context.Context) {
 		a.cfg.Paths.Seen.Save(ctx, func(err error) {
 			level.Warn(a.cfg.Logger).Log("msg", "the next run will not know the services that do not run then", "err", err)
 		})
-		return nil
 	})
-	group.Go(func() error {
-		a.reporter.Run(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		a.shareInstallation(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		a.inventory.Run(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		a.followProbePod(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		a.publish(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		a.reloadOnHangup(ctx, hangups)
-		return nil
-	})
+	start(a.reporter.Run)
+	start(a.shareInstallation)
+	start(a.inventory.Run)
+	start(a.followProbePod)
+	start(a.publish)
+	start(func(ctx context.Context) { a.reloadOnHangup(ctx, hangups) })
 }
 
 func (a *Agent) webConfig(ctx context.Context) web.Config {

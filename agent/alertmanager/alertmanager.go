@@ -62,9 +62,9 @@ func New(cfg Config) *Sender {
 }
 
 // Run sends alerts until ctx ends. Without URLs it returns at once.
-func (s *Sender) Run(ctx context.Context) error {
+func (s *Sender) Run(ctx context.Context) {
 	if len(s.cfg.URLs) == 0 {
-		return nil
+		return
 	}
 	defer s.cfg.Client.CloseIdleConnections()
 	ticker := time.NewTicker(alert.Interval)
@@ -73,7 +73,7 @@ func (s *Sender) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case <-ticker.C:
 		case <-s.alerts.NextDue(now):
 		}

@@ -30,7 +30,7 @@ func TestReleasedAlert(t *testing.T) {
 				Status: func() diagnosis.Status { return status },
 				Logger: log.NewNopLogger(),
 			})
-			go func() { _ = s.Run(t.Context()) }()
+			go s.Run(t.Context())
 			time.Sleep(time.Minute)
 			if len(inbox) == 0 {
 				t.Fatal("no alert was sent")

@@ -97,9 +97,9 @@ func New(cfg Config) *Writer {
 }
 
 // Run sends the series at each interval until ctx ends. Without URLs it returns at once.
-func (w *Writer) Run(ctx context.Context) error {
+func (w *Writer) Run(ctx context.Context) {
 	if len(w.targets) == 0 {
-		return nil
+		return
 	}
 	defer w.client.CloseIdleConnections()
 	ticker := time.NewTicker(interval)
@@ -108,7 +108,6 @@ func (w *Writer) Run(ctx context.Context) error {
 		w.sendAll(ctx, time.Now())
 	}
 	w.endSeries(ctx)
-	return nil
 }
 
 // sendAll reads the series and sends them.

@@ -81,7 +81,7 @@ func (c *testCluster) start(node string) {
 	})
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var parts sync.WaitGroup
-	parts.Go(func() { _ = s.Run(ctx) })
+	parts.Go(func() { s.Run(ctx) })
 	parts.Go(func() {
 		time.Sleep(50 * time.Millisecond)
 		for ctx.Err() == nil {

@@ -62,7 +62,7 @@ func runSender(t *testing.T, file string, status diagnosis.Status, receivers []s
 	recorder := &messageRecorder{sent: sentMessages{}}
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
-	_ = New(Config{
+	New(Config{
 		Targets: targets,
 		Labels:  model.LabelSet{"cluster": "paris"},
 		Client:  &http.Client{Transport: recorder},

@@ -87,9 +87,9 @@ func New(cfg Config) *Sender {
 func (s *Sender) Changed() <-chan struct{} { return s.changed }
 
 // Run sends messages until ctx ends. Without targets it returns at once.
-func (s *Sender) Run(ctx context.Context) error {
+func (s *Sender) Run(ctx context.Context) {
 	if len(s.receivers) == 0 {
-		return nil
+		return
 	}
 	defer s.cfg.Client.CloseIdleConnections()
 	s.restore(time.Now())
@@ -101,7 +101,7 @@ func (s *Sender) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case <-learnTicker.C:
 			view := s.cfg.View()
 			s.learn(&view, time.Now())
