@@ -75,8 +75,9 @@ type Agent struct {
 	probePod   atomic.Pointer[probepod.Pod] // nil while none runs
 	announcing sync.Mutex                   // keeps announcements in order
 
-	listener net.Listener // of the web interface; nil before Listen
-	listened time.Time    // when Listen returned
+	webScheme string       // http or https
+	listener  net.Listener // of the web interface; nil before Listen
+	listened  time.Time    // when Listen returned
 	// hasPublished is whether the other nodes have been sent the results of all checks of this one.
 	hasPublished atomic.Bool
 	installation atomic.Pointer[health.Facts] // nil until it is known
@@ -94,7 +95,8 @@ func New(cfg Config) (*Agent, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	if err := validateWebConfig(cfg.WebConfigFile); err != nil {
+	webScheme, err := readWebScheme(cfg.WebConfigFile)
+	if err != nil {
 		return nil, fmt.Errorf("--web.config.file: %s: %w", cfg.WebConfigFile, err)
 	}
 	storagePath, err := filepath.Abs(cfg.StoragePath)
@@ -119,6 +121,7 @@ func New(cfg Config) (*Agent, error) {
 	a := &Agent{
 		cfg:       cfg,
 		lock:      lock,
+		webScheme: webScheme,
 		shared:    prometheus.NewRegistry(),
 		forAgents: prometheus.NewRegistry(),
 		local:     prometheus.NewRegistry(),
@@ -135,30 +138,23 @@ func New(cfg Config) (*Agent, error) {
 	return a, nil
 }
 
-// validateWebConfig accepts an empty name, too.
-func validateWebConfig(file string) error {
+// readWebScheme validates the configuration file of the web interface, and returns its scheme. The name may be empty.
+func readWebScheme(file string) (string, error) {
 	if file == "" {
-		return nil
+		return "http", nil
 	}
-	if _, err := plaintext.ReadPrometheusConfig(file); err != nil {
-		return err
+	content, err := plaintext.ReadPrometheusConfig(file)
+	if err != nil {
+		return "", err
 	}
-	return toolkit.Validate(file)
-}
-
-// webScheme returns the scheme of the web interface, whose configuration file is valid.
-func webScheme(file string) string {
 	var settings struct {
 		TLS map[string]any `yaml:"tls_server_config"`
 	}
-	content, err := plaintext.ReadPrometheusConfig(file)
-	if err == nil {
-		err = yaml.Unmarshal(content, &settings)
+	scheme := "http"
+	if yaml.Unmarshal(content, &settings) == nil && len(settings.TLS) > 0 {
+		scheme = "https"
 	}
-	if err != nil || len(settings.TLS) == 0 {
-		return "http"
-	}
-	return "https"
+	return scheme, toolkit.Validate(file)
 }
 
 // createParts creates all that needs the mesh, each part after those that it uses.
@@ -198,13 +194,13 @@ func (a *Agent) createParts() {
 	a.watch.RestoreBegan = a.history.RestoreBegan
 
 	alerts := a.cfg.Alertmanager
-	alerts.Scheme = webScheme(a.cfg.WebConfigFile)
+	alerts.Scheme = a.webScheme
 	alerts.Status = a.watch.Status
 	alerts.Logger = a.cfg.Logger
 	a.alerts = alertmanager.New(alerts)
 
 	webhooks := a.cfg.Webhook
-	webhooks.Scheme = webScheme(a.cfg.WebConfigFile)
+	webhooks.Scheme = a.webScheme
 	webhooks.File = filepath.Join(a.cfg.StoragePath, "webhooks.json")
 	webhooks.Status = a.watch.Status
 	webhooks.View = a.currentView

@@ -8,7 +8,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
-	"github.com/prometheus/procfs"
 
 	"github.com/grapevine-mesh/grapevine/agent/inventory"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -34,12 +33,8 @@ func (a *Agent) newGauge(m *check.Metric, labels ...string) prometheus.Gauge {
 func (a *Agent) exportNodeInfo() {
 	kernel, _ := os.ReadFile(filepath.Join(a.cfg.Paths.Proc, "sys/kernel/osrelease"))
 	a.newGauge(nodeInfoMetric, text.Clip(string(kernel), 100), runtime.GOARCH, cmp.Or(inventory.OperatingSystem(a.cfg.Paths), "unknown"), a.cfg.Version).Set(1)
-	proc, err := procfs.NewFS(a.cfg.Paths.Proc)
-	if err != nil {
-		return
-	}
-	if stat, err := proc.Stat(); err == nil {
-		a.newGauge(bootTimeMetric).Set(float64(stat.BootTime))
+	if booted := inventory.BootTime(a.cfg.Paths); !booted.IsZero() {
+		a.newGauge(bootTimeMetric).Set(float64(booted.Unix()))
 	}
 }
 
@@ -47,7 +42,7 @@ func (a *Agent) exportNodeInfo() {
 func (a *Agent) exportWebInfo() {
 	view := a.mesh.View()
 	if self, _ := view.Node(view.Self); self.Member.Web != "" {
-		a.newGauge(webInfoMetric, webScheme(a.cfg.WebConfigFile)+"://"+self.Member.Web).Set(1)
+		a.newGauge(webInfoMetric, a.webScheme+"://"+self.Member.Web).Set(1)
 	}
 }
 

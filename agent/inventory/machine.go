@@ -57,11 +57,12 @@ func (found items) addMachine(files nodefiles.Files, known items) {
 	}
 	boot := change.Subject(change.Boot, "machine")
 	if id := sysctl("kernel.random.boot_id"); id != "" && id != known[boot].Digest {
-		found[boot] = item{Digest: id, Summary: "rebooted", Changed: bootTime(files)}
+		found[boot] = item{Digest: id, Summary: "rebooted", Changed: BootTime(files)}
 	}
 }
 
-func bootTime(files nodefiles.Files) time.Time {
+// BootTime returns when the node was booted, or the zero time if that is not known.
+func BootTime(files nodefiles.Files) time.Time {
 	proc, err := procfs.NewFS(files.Proc)
 	if err != nil {
 		return time.Time{}
