@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -30,28 +31,22 @@ type endpoint struct {
 	client *http.Client
 }
 
-// answer is a complete response.
-type answer struct {
-	status int
-	header http.Header
-	reason string // the status and what the server writes, such as "409 Conflict: out of order sample"
-}
-
 // post sends a request. An error means that there is no complete response, and that another attempt may
 // succeed.
-func (e endpoint) post(ctx context.Context, header http.Header, body []byte) (answer, error) {
-	response, err := post.Do(ctx, e.client, e.url, header, body)
-	if err != nil {
-		return answer{}, err
+func (e endpoint) post(ctx context.Context, header http.Header, body []byte) (*post.Answer, error) {
+	return post.Do(ctx, e.client, e.url, header, body)
+}
+
+// describe returns the status and what the server writes, such as "409 Conflict: out of order sample".
+func describe(answer *post.Answer) string {
+	reason := answer.Status
+	if answer.Reason != "" {
+		reason += ": " + answer.Reason
 	}
-	a := answer{status: response.Code, header: response.Header, reason: response.Status}
-	if response.Reason != "" {
-		a.reason += ": " + response.Reason
+	if advice := adviceFor(answer); advice != "" {
+		reason += "; " + advice
 	}
-	if advice := adviceFor(response); advice != "" {
-		a.reason += "; " + advice
-	}
-	return a, nil
+	return reason
 }
 
 // adviceFor says what the user can do about a response, or returns "".
@@ -69,24 +64,22 @@ func adviceFor(response *post.Answer) string {
 	return fmt.Sprintf("the server has moved: set the URL to %s://%s%s", target.Scheme, target.Host, target.Path)
 }
 
-func (a *answer) isSuccess() bool { return a.status/100 == 2 }
+func isSuccess(answer *post.Answer) bool { return answer.Code/100 == 2 }
 
-// err returns nil if the server has accepted the batch. The server may accept it later if its status is 429,
+// errorOf returns nil if the server has accepted the batch. The server may accept it later if its status is 429,
 // 5xx or one of retryable.
-func (a *answer) err(retryable ...int) error {
-	if a.isSuccess() {
+func errorOf(answer *post.Answer, retryable ...int) error {
+	if isSuccess(answer) {
 		return nil
 	}
-	reason := errors.New(a.reason)
-	for _, status := range retryable {
-		if a.status == status {
-			return reason
-		}
+	reason := errors.New(describe(answer))
+	if slices.Contains(retryable, answer.Code) {
+		return reason
 	}
-	if a.status != http.StatusTooManyRequests && a.status/100 != 5 {
+	if answer.Code != http.StatusTooManyRequests && answer.Code/100 != 5 {
 		return fmt.Errorf("%w: %w", errRefused, reason)
 	}
-	if after := parseRetryAfter(a.header); after > 0 {
+	if after := parseRetryAfter(answer.Header); after > 0 {
 		return busyError{error: reason, retryAfter: after}
 	}
 	return reason

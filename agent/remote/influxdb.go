@@ -139,5 +139,5 @@ func (i influxDB) send(ctx context.Context, batch []byte) error {
 	if err != nil {
 		return err
 	}
-	return answer.err(http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound)
+	return errorOf(answer, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound)
 }

@@ -87,9 +87,8 @@ func (r *remoteWrite) split(batch []byte) ([][]byte, error) {
 		return [][]byte{batch}, nil
 	}
 	var parts [][]byte
-	for first := 0; first < len(request.Timeseries); first += maxSeries {
-		end := min(first+maxSeries, len(request.Timeseries))
-		part := &writev2.Request{Symbols: request.Symbols, Timeseries: request.Timeseries[first:end]}
+	for series := range slices.Chunk(request.Timeseries, maxSeries) {
+		part := &writev2.Request{Symbols: request.Symbols, Timeseries: series}
 		parts = append(parts, compressRequest(part))
 	}
 	return parts, nil
@@ -103,10 +102,10 @@ func (r *remoteWrite) send(ctx context.Context, batch []byte) error {
 	if err != nil {
 		return err
 	}
-	isVersion2 := answer.header.Get("X-Prometheus-Remote-Write-Samples-Written") != ""
-	isRefused := answer.status == http.StatusBadRequest && !isVersion2
+	isVersion2 := answer.Header.Get("X-Prometheus-Remote-Write-Samples-Written") != ""
+	isRefused := answer.Code == http.StatusBadRequest && !isVersion2
 	switch {
-	case answer.status == http.StatusUnsupportedMediaType, answer.isSuccess() && !isVersion2:
+	case answer.Code == http.StatusUnsupportedMediaType, isSuccess(answer) && !isVersion2:
 		// Without the header the receiver has stored nothing, even if it returns 204.
 		return r.sendVersion1(ctx, batch)
 	case isRefused:
@@ -114,7 +113,7 @@ func (r *remoteWrite) send(ctx context.Context, batch []byte) error {
 		r.useVersion1 = r.wasRefused
 	}
 	r.wasRefused = isRefused
-	return answer.err()
+	return errorOf(answer)
 }
 
 func (r *remoteWrite) sendVersion1(ctx context.Context, batch []byte) error {
@@ -126,14 +125,14 @@ func (r *remoteWrite) sendVersion1(ctx context.Context, batch []byte) error {
 	if err != nil {
 		return err
 	}
-	if answer.status == http.StatusUnsupportedMediaType && r.useVersion1 {
+	if answer.Code == http.StatusUnsupportedMediaType && r.useVersion1 {
 		r.useVersion1 = false // another server has taken its place
 		return r.send(ctx, batch)
 	}
-	if answer.isSuccess() {
+	if isSuccess(answer) {
 		r.useVersion1 = true
 	}
-	return answer.err()
+	return errorOf(answer)
 }
 
 // writeHeader returns the header of a request. parameter is added to the content type.

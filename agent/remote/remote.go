@@ -40,7 +40,7 @@ type Config struct {
 	Dir            string              // for what waits to be sent
 	Gatherer       prometheus.Gatherer // of this node's series; go_* and process_* are not sent
 	// StopsForGood is called when the agent stops. It reports whether the series of the node end with it.
-	// Otherwise they continue after a restart. nil: they always continue.
+	// Otherwise they continue after a restart.
 	StopsForGood func(context.Context) bool
 	Logger       log.Logger
 	Registry     prometheus.Registerer
@@ -120,9 +120,6 @@ func (w *Writer) sendAll(ctx context.Context, now time.Time) {
 // endSeries ends all series in the storage if the agent does not come back. Otherwise they would seem to go on
 // for five minutes.
 func (w *Writer) endSeries(stopped context.Context) {
-	if w.stopsForGood == nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(stopped), endTimeout)
 	defer cancel()
 	if w.stopsForGood(ctx) {
