@@ -28,7 +28,7 @@ func TestSimultaneousChangesAreStoredOnce(t *testing.T) {
 		}
 		h.file.close()
 	}
-	events, err := (&Query{Changes: true, Since: time.Hour}).read(t.Context(), path)
+	events, err := Read(t.Context(), path, Query{Changes: true, Since: time.Hour})
 	if err != nil || len(events) != nodes {
 		t.Fatalf("%d events are stored: %v", len(events), err)
 	}

@@ -3,7 +3,6 @@ package history
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -68,7 +67,7 @@ func renameDamaged(path string) (newPath string, err error) {
 
 // ReadFile reads a file that no agent uses, like Read. If the file is damaged, it returns what can still be
 // read, and isPartial is true.
-func ReadFile(ctx context.Context, path string, q Query) (events json.RawMessage, isPartial bool, err error) {
+func ReadFile(ctx context.Context, path string, q Query) (events []Event, isPartial bool, err error) {
 	events, err = Read(ctx, path, q)
 	if !isDamage(err) {
 		return events, false, err

@@ -2,7 +2,6 @@ package history
 
 import (
 	"bytes"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"testing"
@@ -79,11 +78,7 @@ func TestFileOfDeadNodeIsReadInPart(t *testing.T) {
 		t.Errorf("a sound file: %v, %v", isPartial, err)
 	}
 	damagePages(t, f.path, 20, 4)
-	text, isPartial, err := ReadFile(t.Context(), f.path, query)
-	var events []Event
-	if err := json.Unmarshal(text, &events); err != nil {
-		t.Fatal(err)
-	}
+	events, isPartial, err := ReadFile(t.Context(), f.path, query)
 	if err != nil || !isPartial || len(events) < 500 {
 		t.Errorf("%d events are left, %v, %v", len(events), isPartial, err)
 	}

@@ -49,12 +49,7 @@ func Merge(events []Event) (causes, others []Problem) {
 		}
 	}
 	others = slices.DeleteFunc(others, func(p Problem) bool {
-		for i := range causes {
-			if p.repeatsCause(&causes[i]) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(causes, func(cause Problem) bool { return p.repeatsCause(&cause) })
 	})
 	return causes, others
 }

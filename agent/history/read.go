@@ -48,26 +48,31 @@ func (q *Query) kinds() string {
 	return `["cause", "result", "silent", "missing"]`
 }
 
-// Read returns the events that match a query as a JSON array of Event, the oldest first. Of more than 10,000 or
-// 8 MB it keeps causes before the rest, and the newest first; an event of the kind Missing says so. Another process
-// may write to the file at the same time.
-func Read(ctx context.Context, path string, q Query) (json.RawMessage, error) {
-	events, err := q.read(ctx, path)
+// Read returns the events that match a query, the oldest first. Of more than 10,000 or 8 MB it keeps causes before
+// the rest, and the newest first; an event of the kind Missing says so. Another process may write to the file at the
+// same time.
+func Read(ctx context.Context, path string, q Query) ([]Event, error) {
+	events, err := readEvents(ctx, path, `event ->> 'kind' IN (SELECT value FROM json_each(?5))
+		AND (ended IS NULL OR ended >= coalesce(?6, coalesce(?1, (SELECT max(began) FROM event)) - ?2))
+		AND began < coalesce(?7, began + 1)
+		AND (?3 = '' OR event ->> 'kind' IN ('running', 'missing') OR EXISTS (SELECT 1 FROM json_each(event, '$.nodes') WHERE value = ?3))
+		AND (?4 IN ('', event ->> 'check') OR event ->> 'kind' IN ('running', 'missing'))`,
+		timeOrNull(q.Now), q.Since.Microseconds(), q.Node, q.Check, q.kinds(), timeOrNull(q.From), timeOrNull(q.To))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
-	return encodeEvents(events)
+	return events, nil
 }
 
-// Read reads from the file of h, like the function Read. It also says if events wait for the disk, and
-// which changes the nodes cannot see.
+// Read reads from the file of h, like the function Read, and returns a JSON array. It also says if events wait
+// for the disk, and which changes the nodes cannot see.
 func (h *History) Read(ctx context.Context, q Query) (json.RawMessage, error) {
 	if h.cfg.File == "" {
 		return nil, errors.New("this agent stores no history")
 	}
 	writingSince := h.writingSince.Load()
 	isStalled := writingSince != nil && time.Since(*writingSince) > maxWriteTime
-	events, err := q.read(ctx, h.cfg.File)
+	events, err := Read(ctx, h.cfg.File, q)
 	if isDamage(err) {
 		h.readDamage.Store(true)
 		return nil, fmt.Errorf("%w; what is left can be read in some seconds", err)
@@ -101,19 +106,6 @@ func encodeEvents(events []Event) (json.RawMessage, error) {
 		pieces = append(pieces, encoded)
 	}
 	return bytes.Join(append(pieces, []byte("]")), nil), nil
-}
-
-func (q *Query) read(ctx context.Context, path string) ([]Event, error) {
-	events, err := readEvents(ctx, path, `event ->> 'kind' IN (SELECT value FROM json_each(?5))
-		AND (ended IS NULL OR ended >= coalesce(?6, coalesce(?1, (SELECT max(began) FROM event)) - ?2))
-		AND began < coalesce(?7, began + 1)
-		AND (?3 = '' OR event ->> 'kind' IN ('running', 'missing') OR EXISTS (SELECT 1 FROM json_each(event, '$.nodes') WHERE value = ?3))
-		AND (?4 IN ('', event ->> 'check') OR event ->> 'kind' IN ('running', 'missing'))`,
-		timeOrNull(q.Now), q.Since.Microseconds(), q.Node, q.Check, q.kinds(), timeOrNull(q.From), timeOrNull(q.To))
-	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", path, err)
-	}
-	return events, nil
 }
 
 // readEvents returns the events that an SQL condition selects, the oldest first.

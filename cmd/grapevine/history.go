@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -103,7 +102,8 @@ func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	}
 	var events []history.Event
 	if o.file != "" {
-		if err := o.readFile(ctx, stderr, &events); err != nil {
+		var err error
+		if events, err = o.readFile(ctx, stderr); err != nil {
 			return 0, fmt.Errorf("--file: %w", err)
 		}
 	} else if err := o.get(ctx, o.path+"?"+o.parameters().Encode(), &events); err != nil {
@@ -122,17 +122,14 @@ func (o *historyOptions) format(to screen.Screen, events []history.Event) string
 	return report.History(to, events)
 }
 
-func (o *historyOptions) readFile(ctx context.Context, stderr io.Writer, events *[]history.Event) error {
+func (o *historyOptions) readFile(ctx context.Context, stderr io.Writer) ([]history.Event, error) {
 	path := o.file
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, "history.db")
 	}
-	stored, isPartial, err := history.ReadFile(ctx, path, o.query)
-	if err != nil {
-		return err
-	}
-	if isPartial {
+	events, isPartial, err := history.ReadFile(ctx, path, o.query)
+	if err == nil && isPartial {
 		_, _ = fmt.Fprintf(stderr, "grapevine: %s is damaged: some events are missing\n", path)
 	}
-	return json.Unmarshal(stored, events)
+	return events, err
 }
