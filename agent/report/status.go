@@ -173,19 +173,9 @@ func (w *statusWriter) addAdvice(c *diagnosis.Cause, heading *block, body priori
 
 // nodesLine is "8 nodes: 2 critical, 6 ok. As seen from node-3."
 func nodesLine(s *diagnosis.Status) string {
-	count := map[string]int{}
-	for i := range s.Nodes {
-		if n := &s.Nodes[i]; n.Up {
-			count[n.Status.String()]++
-		} else {
-			count["silent"]++
-		}
-	}
 	var parts []string
-	for _, status := range []string{"critical", "warning", "silent", "unknown", "ok"} {
-		if n := count[status]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, status))
-		}
+	for _, count := range CountStatuses(s.Nodes) {
+		parts = append(parts, fmt.Sprintf("%d %s", count.Nodes, count.Word))
 	}
 	line := fmt.Sprintf("%s: %s. As seen from %s", text.Plural(len(s.Nodes), "node"), cmp.Or(strings.Join(parts, ", "), "none known"), s.Node)
 	if len(s.Nodes) > 1 && len(s.Partition.Reached) == 1 {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
@@ -31,12 +30,12 @@ func (h *historyPage) text(recordedBy string) string {
 	if len(h.Causes)+len(h.Others) == 0 {
 		return b.String()
 	}
-	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	fmt.Fprint(table, "\nWHEN\tLASTED\tSTATUS\tWHAT\tWHERE\n")
+	var table screen.Table
+	table.Add("WHEN", "LASTED", "STATUS", "WHAT", "WHERE")
 	writeRows := func(indentation string, problems ...history.Problem) {
 		for i := range problems {
 			row := h.Row(&problems[i])
-			fmt.Fprintf(table, "%s\t%s\t%v\t%s%s\t%s\n", row.When, row.Lasted, row.Status, indentation, text.Clip(row.Headline(), maxTextCell), text.Clip(row.Where, maxTextCell))
+			table.Add(row.When, row.Lasted, row.Status.String(), indentation+text.Clip(row.Headline(), maxTextCell), text.Clip(row.Where, maxTextCell))
 		}
 	}
 	for i := range h.Causes {
@@ -44,6 +43,5 @@ func (h *historyPage) text(recordedBy string) string {
 		writeRows("  ", h.Causes[i].Problems...)
 	}
 	writeRows("", h.Others...)
-	_ = table.Flush() // into b
-	return b.String()
+	return b.String() + "\n" + table.Layout(screen.Screen{})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/report"
 )
 
 // maxNamedNodes is how many nodes of a large cluster are shown by name instead of as dots.
@@ -78,7 +79,7 @@ func (p *pageData) Dots(nodes []diagnosis.Node) []nodeDot {
 	for i, n := range nodes {
 		dots[i] = nodeDot{
 			Name:     n.Node,
-			Status:   statusWord(n),
+			Status:   report.StatusWord(n),
 			Facts:    describeFacts(n),
 			Problems: p.ProblemsOf(n.Node),
 			IsOther:  !p.Matches(n),

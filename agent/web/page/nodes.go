@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -103,7 +104,7 @@ func describeNode(n diagnosis.Node) string { return n.Node + " · " + describeFa
 // describeFacts is describeNode without the name.
 func describeFacts(n diagnosis.Node) string {
 	var facts []string
-	for _, fact := range []string{n.Zone, n.Version, statusWord(n)} {
+	for _, fact := range []string{n.Zone, n.Version, report.StatusWord(n)} {
 		if fact != "" {
 			facts = append(facts, fact)
 		}

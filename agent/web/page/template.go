@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -40,8 +41,8 @@ var templateFunctions = template.FuncMap{
 	"unbroken":      unbroken,
 	"formatRemedy":  formatRemedy,
 	"isLong":        isLong,
-	"statusWord":    statusWord,
-	"statusCounts":  countStatuses,
+	"statusWord":    report.StatusWord,
+	"statusCounts":  report.CountStatuses,
 	"checkColumns":  checkColumns,
 	"checkStatus":   checkStatus,
 	"nodesByZone":   nodesByZone,

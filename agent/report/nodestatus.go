@@ -1,4 +1,4 @@
-package page
+package report
 
 import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
@@ -8,28 +8,29 @@ import (
 // silent is what pages and texts call nodes whose data does not arrive.
 const silent = "silent"
 
-// statusWord is the status of a node in a word, which also selects the shape of its mark.
-func statusWord(n diagnosis.Node) string {
+// StatusWord is the status of a node in a word, which also selects the shape of its mark on pages.
+func StatusWord(n diagnosis.Node) string {
 	if !n.Up {
 		return silent
 	}
 	return n.Status.String()
 }
 
-type statusCount struct {
+// StatusCount is how many nodes have a status.
+type StatusCount struct {
 	Word  string
 	Nodes int
 }
 
-// countStatuses counts nodes as grapevine status does, the worst first.
-func countStatuses(nodes []diagnosis.Node) (counts []statusCount) {
+// CountStatuses counts the nodes by their status, the worst first.
+func CountStatuses(nodes []diagnosis.Node) (counts []StatusCount) {
 	words := map[string]int{}
 	for i := range nodes {
-		words[statusWord(nodes[i])]++
+		words[StatusWord(nodes[i])]++
 	}
 	for _, word := range []string{health.Critical.String(), health.Warning.String(), silent, health.Unknown.String(), health.OK.String()} {
 		if words[word] > 0 {
-			counts = append(counts, statusCount{Word: word, Nodes: words[word]})
+			counts = append(counts, StatusCount{Word: word, Nodes: words[word]})
 		}
 	}
 	return counts
