@@ -91,9 +91,6 @@ func (p *pastReader) forget(readAt time.Time) {
 // recentPast returns the events for pages that only mention them, or nil if that takes long. The page of the history
 // says why they cannot be read.
 func (s *server) recentPast(ctx context.Context) []history.Event {
-	if s.past.history == nil {
-		return nil
-	}
 	if events, isRead := s.past.recent(usualPastAge); isRead || s.past.isSlow() {
 		return events
 	}

@@ -141,7 +141,7 @@ func (h *historyPage) Row(p *history.Problem) pastRow {
 		Problem: p,
 		When:    h.when(p),
 		Lasted:  text.Duration(lasted(p, h.now)),
-		Bars:    barsBetween(p.Spans, h.From, h.To, h.Clock),
+		Bars:    barsOn(h.timeRange, p.Spans, h.Clock),
 		Link:    h.Link(around(p, h.now)),
 	}
 	if len(p.Nodes) == 1 {

@@ -14,22 +14,14 @@ const maxNamedNodes = 100
 // groupsByNode returns for each node the problems that it has, in the form in which a filter can select them.
 func groupsByNode(s *diagnosis.Status) map[string][]string {
 	byNode := map[string][]string{}
-	var add func(groups []diagnosis.Group)
-	add = func(groups []diagnosis.Group) {
-		for i := range groups {
-			word := groupWord(&groups[i])
-			for _, node := range groups[i].Nodes {
-				if !slices.Contains(byNode[node], word) {
-					byNode[node] = append(byNode[node], word)
-				}
+	for _, g := range allGroups(s) {
+		word := groupWord(g)
+		for _, node := range g.Nodes {
+			if !slices.Contains(byNode[node], word) {
+				byNode[node] = append(byNode[node], word)
 			}
-			add(groups[i].Effects)
 		}
 	}
-	for i := range s.Causes {
-		add([]diagnosis.Group{s.Causes[i].Group})
-	}
-	add(s.Unexplained)
 	return byNode
 }
 

@@ -149,25 +149,16 @@ func closestMeasures(all []health.Measure) (closest []measure) {
 
 // addRunbooks names the runbook of each result that is not OK, as the diagnosis has found it.
 func (p *nodePage) addRunbooks(status *diagnosis.Status) {
-	var add func(groups []diagnosis.Group)
-	add = func(groups []diagnosis.Group) {
-		for i := range groups {
-			g := &groups[i]
-			for j := range p.Results {
-				r := &p.Results[j]
-				coversSubject := g.Subject == "" || g.Subject == r.Subject
-				isSame := r.Check == g.Check && coversSubject && slices.Contains(g.Nodes, p.Node.Node)
-				if isSame && r.Status != health.OK && r.Runbook == "" {
-					r.Runbook = g.Runbook
-				}
+	for _, g := range allGroups(status) {
+		for i := range p.Results {
+			r := &p.Results[i]
+			coversSubject := g.Subject == "" || g.Subject == r.Subject
+			isSame := r.Check == g.Check && coversSubject && slices.Contains(g.Nodes, p.Node.Node)
+			if isSame && r.Status != health.OK && r.Runbook == "" {
+				r.Runbook = g.Runbook
 			}
-			add(g.Effects)
 		}
 	}
-	for i := range status.Causes {
-		add([]diagnosis.Group{status.Causes[i].Group})
-	}
-	add(status.Unexplained)
 }
 
 // factsOf reads what a node says about itself in its metrics.

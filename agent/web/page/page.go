@@ -29,6 +29,25 @@ func statusOf(all diagnosis.Status, node string) diagnosis.Status {
 	return status
 }
 
+// allGroups returns the causes and the unexplained groups, each followed by its effects.
+func allGroups(s *diagnosis.Status) (all []*diagnosis.Group) {
+	for i := range s.Causes {
+		all = append(all, withEffects(&s.Causes[i].Group)...)
+	}
+	for i := range s.Unexplained {
+		all = append(all, withEffects(&s.Unexplained[i])...)
+	}
+	return all
+}
+
+func withEffects(g *diagnosis.Group) []*diagnosis.Group {
+	all := []*diagnosis.Group{g}
+	for i := range g.Effects {
+		all = append(all, withEffects(&g.Effects[i])...)
+	}
+	return all
+}
+
 // maxCauses is how many causes the page shows with what to do. All are in the JSON.
 const maxCauses = 5
 
@@ -69,7 +88,7 @@ func newPageData(asked Request, in Input) *pageData {
 	p.Unknown, p.Recovering = status.SplitUnexplained()
 	switch asked.View {
 	case ClusterView:
-		p.LastCause = findLastCause(&status, in.Past)
+		p.LastCause = p.findLastCause(in.Past)
 	case NodeView:
 		p.Of = newNodePage(&status, &in)
 	case NetworkView:
@@ -130,8 +149,8 @@ type lastCause struct {
 }
 
 // findLastCause returns nil if something is wrong now.
-func findLastCause(status *diagnosis.Status, events pastEvents) *lastCause {
-	if status.Status != health.OK {
+func (p *pageData) findLastCause(events pastEvents) *lastCause {
+	if p.Status.Status != health.OK {
 		return nil
 	}
 	causes, _ := history.Merge(events)
@@ -139,10 +158,9 @@ func findLastCause(status *diagnosis.Status, events pastEvents) *lastCause {
 		return nil
 	}
 	last := &causes[len(causes)-1]
-	began := last.Start()
 	return &lastCause{
 		Text: last.Headline(),
-		Link: historyLink(around(last, status.Time), "", ""),
-		When: moment{Text: status.Clock(began), Machine: began.UTC().Format(time.RFC3339)},
+		Link: historyLink(around(last, p.Time), "", ""),
+		When: p.Moment(last.Start()),
 	}
 }

@@ -13,18 +13,13 @@ const maxPods = 100
 // podsOf lists the system pods that do not run because of a cause, as NAMESPACE/POD.
 func podsOf(cause diagnosis.Group) []string {
 	var pods []string
-	var add func(g *diagnosis.Group)
-	add = func(g *diagnosis.Group) {
+	for _, g := range withEffects(&cause) {
 		for _, p := range g.Problems() {
 			if p.Check == "pods" && p.Status != health.Unknown {
 				pods = append(pods, p.Subject)
 			}
 		}
-		for i := range g.Effects {
-			add(&g.Effects[i])
-		}
 	}
-	add(&cause)
 	slices.Sort(pods)
 	pods = slices.Compact(pods)
 	return pods[:min(maxPods, len(pods))]

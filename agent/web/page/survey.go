@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -83,13 +84,10 @@ func newSurvey(view *clusterview.View, paths []path) *survey {
 	for i := range view.Nodes {
 		n := &view.Nodes[i]
 		zone := n.Member.Tags["zone"]
-		if len(s.nodes[zone]) == 0 {
-			s.zones = append(s.zones, zone)
-		}
 		s.nodes[zone] = append(s.nodes[zone], n.Name)
 		s.zone[n.Name] = zone
 	}
-	slices.Sort(s.zones)
+	s.zones = slices.Sorted(maps.Keys(s.nodes))
 	for i := range paths {
 		s.add(&paths[i])
 	}

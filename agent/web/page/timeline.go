@@ -70,20 +70,19 @@ func (p *pageData) bars(g *diagnosis.Group) []bar {
 	if len(history) == 0 && g.Status != health.OK {
 		history = []diagnosis.Span{{Status: g.Status, From: g.Since}}
 	}
-	return barsBetween(history, p.Time.Add(-p.axis.span), p.Time, p.Clock)
+	return barsOn(timeRange{From: p.Time.Add(-p.axis.span), To: p.Time}, history, p.Clock)
 }
 
-// barsBetween returns bars for the newest spans on an axis. clock formats their beginnings.
-func barsBetween(spans []diagnosis.Span, from, to time.Time, clock func(time.Time) string) []bar {
+// barsOn returns bars for the newest spans on an axis. clock formats their beginnings.
+func barsOn(axis timeRange, spans []diagnosis.Span, clock func(time.Time) string) []bar {
 	const minWidth = 15 // so that a short problem can be seen, also on a phone
-	axis := timeRange{From: from, To: to}
 	var bars []bar
 	for _, span := range spans[max(0, len(spans)-maxBars):] {
 		end := axisWidth
 		if !span.To.IsZero() {
 			end = int(axisWidth * axis.position(span.To))
 		}
-		if end == 0 || !span.From.Before(to) {
+		if end == 0 || !span.From.Before(axis.To) {
 			continue // it is not on the axis
 		}
 		start := min(int(axisWidth*axis.position(span.From)), axisWidth-minWidth)
