@@ -114,10 +114,10 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	flags.StringVar(&cfg.MeshTLS.Key, "mesh.tls-key", "", "Key of this node's certificate, PEM.")
 	flags.BoolVar(&cfg.MeshInsecure, "mesh.insecure", false, "Listen on all addresses without a key. By default an agent without a key listens on loopback only.")
 	flags.StringVar(&cfg.MeshZone, "mesh.zone", "", "Site or row of racks of this node. In a large cluster a few nodes of each zone keep all metrics.")
-	durationFlag(flags, &cfg.Mesh.StaleAfter, "mesh.stale-after", "2m", "How long the metrics of a node are kept after its last data.")
-	durationFlag(flags, &cfg.Mesh.ForgetAfter, "mesh.forget-after", "24h", "How long a node is remembered after its last data.")
+	valueFlag(flags, &cfg.Mesh.StaleAfter, parseDuration, "mesh.stale-after", "2m", "How long the metrics of a node are kept after its last data.")
+	valueFlag(flags, &cfg.Mesh.ForgetAfter, parseDuration, "mesh.forget-after", "24h", "How long a node is remembered after its last data.")
 
-	bytesFlag(flags, &cfg.HistoryMaxSize, "history.max-size", "100MB", "Disk space for the history of the last 30 days. 0 stores nothing.")
+	valueFlag(flags, &cfg.HistoryMaxSize, parseSize, "history.max-size", "100MB", "Disk space for the history of the last 30 days. 0 stores nothing.")
 
 	urlsFlag(flags, &cfg.Alertmanager.URLs, parseURL, "alertmanager.url", "An Alertmanager to send root causes to, such as http://alertmanager:9093; repeatable. Give it to all nodes: a few of them send.")
 	labelsFlag(flags, &cfg.Alertmanager.Labels, "alertmanager.label", "NAME=VALUE to add to these alerts, like external_labels of Prometheus; repeatable.")
@@ -129,7 +129,7 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	httpClientFlag(flags, &cfg.Webhook.Client, "webhook.config.file", "File with credentials and TLS for webhooks, in the format of Prometheus' HTTP client configuration.")
 
 	flags.BoolVar(&cfg.Kubernetes.NodeConditions, "kubernetes.node-conditions", false, "Report root causes that are on this node as conditions of the node in Kubernetes, such as StorageReady. Tools may replace the node for that.")
-	durationFlag(flags, &cfg.Kubernetes.ConditionDelay, "kubernetes.node-conditions-after", "5m", "How long a root cause has to last before its condition is False.")
+	valueFlag(flags, &cfg.Kubernetes.ConditionDelay, parseDuration, "kubernetes.node-conditions-after", "5m", "How long a root cause has to last before its condition is False.")
 	flags.BoolVar(&cfg.Kubernetes.Events, "kubernetes.events", false, "Write an event in Kubernetes when a root cause begins or ends. Always on with --kubernetes.node-conditions.")
 
 	urlsFlag(flags, &cfg.Remote.PrometheusURLs, parseURL, "remote-write.url", "Where to send this node's series by Prometheus remote write, such as http://prometheus:9090/api/v1/write; repeatable.")

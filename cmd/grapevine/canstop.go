@@ -48,7 +48,7 @@ Exits 0 yes, 1 no, 3 if no agent answers.`,
 	}
 	o.addFlags(cmd)
 	o.output.addFlags(cmd, "json")
-	durationFlag(cmd.Flags(), &o.wait, "wait", "", "Wait for a yes, at most for a time such as 15m.")
+	valueFlag(cmd.Flags(), &o.wait, parseDuration, "wait", "", "Wait for a yes, at most for a time such as 15m.")
 	outages := []string{string(canstop.ControlPlaneOutage), string(canstop.DNSOutage)}
 	cmd.Flags().StringSliceVar(&o.accept, "accept", nil, "Accept an `OUTAGE` that a small cluster cannot avoid: "+strings.Join(outages, ", ")+".")
 	completeFlag(cmd, "accept", completeWords(outages))

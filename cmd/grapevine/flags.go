@@ -48,6 +48,14 @@ func parsedFlag(flags *pflag.FlagSet, name, defaultText, usage string, parse fun
 	flags.Var(newFlagValue(defaultText, parse), name, usage)
 }
 
+// valueFlag makes a flag set target to what parse returns.
+func valueFlag[T any](flags *pflag.FlagSet, target *T, parse func(string) (T, error), name, defaultText, usage string) {
+	parsedFlag(flags, name, defaultText, usage, func(written string) (err error) {
+		*target, err = parse(written)
+		return err
+	})
+}
+
 func newFlagValue(defaultText string, parse func(string) error) *flagValue {
 	value := &flagValue{parse: parse}
 	if defaultText != "" {
@@ -86,28 +94,22 @@ func enumFlag(cmd *cobra.Command, target *string, name, shorthand string, words 
 	completeFlag(cmd, name, completeWords(words))
 }
 
-// durationFlag makes a flag take a duration above zero.
-func durationFlag(flags *pflag.FlagSet, target *time.Duration, name, defaultText, usage string) {
-	parsedFlag(flags, name, defaultText, usage, func(written string) error {
-		duration, err := text.ParseDuration(written)
-		if err != nil || duration <= 0 {
-			return fmt.Errorf("%q is not a duration such as 2m, 24h or 7d", written)
-		}
-		*target = duration
-		return nil
-	})
+// parseDuration reads a duration above zero.
+func parseDuration(written string) (time.Duration, error) {
+	duration, err := text.ParseDuration(written)
+	if err != nil || duration <= 0 {
+		return 0, fmt.Errorf("%q is not a duration such as 2m, 24h or 7d", written)
+	}
+	return duration, nil
 }
 
-// bytesFlag makes a flag take a number of bytes.
-func bytesFlag(flags *pflag.FlagSet, target *int, name, defaultText, usage string) {
-	parsedFlag(flags, name, defaultText, usage, func(text string) error {
-		size, err := units.ParseStrictBytes(text)
-		if err != nil || size < 0 {
-			return fmt.Errorf("%q is not a size such as 100MB or 1GiB", text)
-		}
-		*target = int(size)
-		return nil
-	})
+// parseSize reads a number of bytes.
+func parseSize(text string) (int, error) {
+	size, err := units.ParseStrictBytes(text)
+	if err != nil || size < 0 {
+		return 0, fmt.Errorf("%q is not a size such as 100MB or 1GiB", text)
+	}
+	return int(size), nil
 }
 
 // parseURL reads the URL of a server. Errors do not repeat it, because it may hold a password.
@@ -143,18 +145,12 @@ func parseAgentURL(text string) (*url.URL, error) {
 // httpClientFlag makes a flag take a file with credentials and TLS, in the format of
 // Prometheus' HTTP client configuration.
 func httpClientFlag(flags *pflag.FlagSet, target **http.Client, name, usage string) {
-	readFile := func(file string) error {
-		client, err := newHTTPClient(file)
-		if err != nil {
-			return err
-		}
-		*target = client
-		return nil
-	}
-	if err := readFile(""); err != nil {
+	client, err := newHTTPClient("")
+	if err != nil {
 		panic(err) // a mistake in this program
 	}
-	parsedFlag(flags, name, "", usage, readFile)
+	*target = client
+	valueFlag(flags, target, newHTTPClient, name, "", usage)
 }
 
 // newHTTPClient returns a client without credentials if file is "".

@@ -51,19 +51,12 @@ func (o *historyOptions) addQueryFlags(cmd *cobra.Command, since string) {
 	o.timeout = history.MaxReadTime
 	o.addFlags(cmd)
 	o.output.addFlags(cmd, "json")
-	durationFlag(cmd.Flags(), &o.query.Since, "since", since, "How far to look back, such as 30m or 3d. With --file, counted back from the last event.")
-	timeFlag(cmd, &o.query.From, "from", "Begin at `TIME` in UTC, such as 2026-12-24T18:00, instead of --since.")
-	timeFlag(cmd, &o.query.To, "to", "End at `TIME` in UTC. --since is counted back from there.")
+	valueFlag(cmd.Flags(), &o.query.Since, parseDuration, "since", since, "How far to look back, such as 30m or 3d. With --file, counted back from the last event.")
+	valueFlag(cmd.Flags(), &o.query.From, history.ParseTime, "from", "", "Begin at `TIME` in UTC, such as 2026-12-24T18:00, instead of --since.")
+	valueFlag(cmd.Flags(), &o.query.To, history.ParseTime, "to", "", "End at `TIME` in UTC. --since is counted back from there.")
 	cmd.Flags().StringVar(&o.query.Node, "node", "", "Show the node `NAME` only.")
 	cmd.Flags().StringVar(&o.file, "file", "", "Read a `FILE` instead of asking an agent: an agent's storage directory, or history.db from there.")
 	completeFlag(cmd, "node", o.completeNodes)
-}
-
-func timeFlag(cmd *cobra.Command, target *time.Time, name, usage string) {
-	parsedFlag(cmd.Flags(), name, "", usage, func(written string) (err error) {
-		*target, err = history.ParseTime(written)
-		return err
-	})
 }
 
 // parameters returns the query as an agent takes it.

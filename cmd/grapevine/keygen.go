@@ -67,7 +67,7 @@ func keygenCACommand() *cobra.Command {
 		}),
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "Directory to write to.")
-	durationFlag(cmd.Flags(), &valid, "valid", "87600h", "How long it is valid.")
+	valueFlag(cmd.Flags(), &valid, parseDuration, "valid", "87600h", "How long it is valid.")
 	requireFlags(cmd, "dir")
 	return cmd
 }
@@ -92,7 +92,7 @@ func keygenCertCommand() *cobra.Command {
 	cmd.Flags().StringVar(&dir, "dir", "", "Directory of the authority; the certificate is written there too.")
 	cmd.Flags().StringVar(&node, "node", "", "The node's name, as in --node.name.")
 	namesFlag(cmd.Flags(), &hosts, namelist.Split, "host", "A further name or address for the certificate; repeatable.")
-	durationFlag(cmd.Flags(), &valid, "valid", "8760h", "How long it is valid.")
+	valueFlag(cmd.Flags(), &valid, parseDuration, "valid", "8760h", "How long it is valid.")
 	requireFlags(cmd, "dir", "node")
 	return cmd
 }

@@ -54,7 +54,7 @@ Exits 0 ok, 1 warning, 2 critical, 3 unknown.`,
 	})
 	cmd.Flags().StringVar(&o.node, "node", "", "The same as NODE.")
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "Show it again every two seconds, until interrupted.")
-	durationFlag(cmd.Flags(), &o.wait, "wait", "", "Wait until the status is OK, at most for a time such as 5m. Then the exit code is 0.")
+	valueFlag(cmd.Flags(), &o.wait, parseDuration, "wait", "", "Wait until the status is OK, at most for a time such as 5m. Then the exit code is 0.")
 	completeFlag(cmd, "node", o.completeNodes)
 	return cmd
 }
