@@ -176,9 +176,6 @@ func defaultStorage() string {
 
 // hostname is "" if the host has none.
 func hostname() string {
-	name, err := os.Hostname()
-	if err != nil {
-		return ""
-	}
+	name, _ := os.Hostname()
 	return name
 }

@@ -1,15 +1,11 @@
 package main
 
 import (
-	"context"
-	"io"
-
 	"github.com/spf13/cobra"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/web"
-	"github.com/grapevine-mesh/grapevine/internal/change"
 )
 
 func changesCommand() *cobra.Command {
@@ -36,13 +32,7 @@ func differencesCommand() *cobra.Command {
 Exits 3 when the agent does not answer.`,
 		GroupID: groupCluster,
 		Args:    noArgs,
-		RunE: runs(func(ctx context.Context, stdout, stderr io.Writer) (int, error) {
-			var differences []change.Difference
-			if err := c.get(ctx, web.DifferencesPath, &differences); err != nil {
-				return c.reportNoAnswer(stdout, stderr, err)
-			}
-			return 0, printResult(c.output, stdout, differences, report.Differences)
-		}),
+		RunE:    runs(showAnswer(&c, web.DifferencesPath, report.Differences)),
 	}
 	c.addFlags(cmd)
 	c.output.addFlags(cmd, "json")

@@ -22,6 +22,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/limited"
 	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/screen"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -74,6 +75,17 @@ func (c *client) reportNoAnswer(stdout, stderr io.Writer, err error) (int, error
 		_, err = fmt.Fprintln(stdout, to.Wrap(to.Status(health.Unknown, "UNKNOWN")+"  "+noAnswer.Error(), ""))
 	}
 	return int(health.Unknown), err
+}
+
+// showAnswer returns an action that prints the JSON at path, or the text that format makes of it.
+func showAnswer[T any](c *client, path string, format func(screen.Screen, T) string) action {
+	return func(ctx context.Context, stdout, stderr io.Writer) (int, error) {
+		var answer T
+		if err := c.get(ctx, path, &answer); err != nil {
+			return c.reportNoAnswer(stdout, stderr, err)
+		}
+		return 0, printResult(c.output, stdout, answer, format)
+	}
 }
 
 // get reads the JSON at path into v.

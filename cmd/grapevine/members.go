@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"io"
 	"strings"
 	"time"
 
@@ -23,13 +21,7 @@ func membersCommand() *cobra.Command {
 Exits 3 when the agent does not answer.`,
 		GroupID: groupCluster,
 		Args:    noArgs,
-		RunE: runs(func(ctx context.Context, stdout, stderr io.Writer) (int, error) {
-			var status diagnosis.Status
-			if err := c.get(ctx, web.StatusPath, &status); err != nil {
-				return c.reportNoAnswer(stdout, stderr, err)
-			}
-			return 0, printResult(c.output, stdout, status, formatMembers)
-		}),
+		RunE:    runs(showAnswer(&c, web.StatusPath, formatMembers)),
 	}
 	c.addFlags(cmd)
 	c.output.addFlags(cmd, "json")

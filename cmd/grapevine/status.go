@@ -119,7 +119,8 @@ func (o *statusOptions) repeat(ctx context.Context, stdout, stderr io.Writer) (i
 // awaitHealth waits until the status is OK, or until the time is over, and prints it. Meanwhile stderr gets a
 // line whenever there is another reason to wait.
 func (o *statusOptions) awaitHealth(ctx context.Context, stdout, stderr io.Writer) (int, error) {
-	isOver := time.After(o.wait)
+	waiting, cancel := context.WithTimeout(ctx, o.wait)
+	defer cancel()
 	lastReason := ""
 	for {
 		status, err := o.read(ctx)
@@ -138,12 +139,8 @@ func (o *statusOptions) awaitHealth(ctx context.Context, stdout, stderr io.Write
 			_, _ = fmt.Fprintf(stderr, "grapevine: waiting: %s\n", text.Clip(reason, maxText))
 			lastReason = reason
 		}
-		select {
-		case <-isOver:
+		if !wake.Sleep(waiting, pause) {
 			return o.print(ctx, stdout, stderr, o.output.screen(stdout), status, err)
-		case <-ctx.Done():
-			return o.print(ctx, stdout, stderr, o.output.screen(stdout), status, err)
-		case <-time.After(pause):
 		}
 	}
 }
