@@ -12,7 +12,7 @@ import (
 // deploy installs or upgrades the agents. The chart is changed only after the image has arrived, so an earlier failure
 // leaves the running agents alone.
 func deploy(ctx context.Context, r *release, s settings) error {
-	if err := r.prepare(ctx, s.valuesFile); err != nil {
+	if err := r.prepare(ctx, s); err != nil {
 		return err
 	}
 	nodes, err := r.plannedNodes(ctx)

@@ -66,7 +66,7 @@ func (r *release) appsPath(resource string) string {
 func (r *release) selector() string { return agentLabel + ",app.kubernetes.io/instance=" + r.name }
 
 // prepare cleans up after an interrupted run, and chooses the values: smoke tests are on unless the user has decided.
-func (r *release) prepare(ctx context.Context, valuesFile string) error {
+func (r *release) prepare(ctx context.Context, s settings) error {
 	if err := r.cleanUpInterrupted(ctx); err != nil {
 		return err
 	}
@@ -74,14 +74,10 @@ func (r *release) prepare(ctx context.Context, valuesFile string) error {
 	if err != nil {
 		return err
 	}
-	given, err := readValues(valuesFile)
-	if err != nil {
-		return err
-	}
-	hasSmoke := *cmp.Or(given.Checks.Smoke.Enabled, installed.Checks.Smoke.Enabled, new(true))
+	hasSmoke := *cmp.Or(s.values.Checks.Smoke.Enabled, installed.Checks.Smoke.Enabled, new(true))
 	r.valueFlags = []string{"--set=checks.smoke.enabled=" + strconv.FormatBool(hasSmoke)}
-	if valuesFile != "" {
-		r.valueFlags = append(r.valueFlags, "--values="+valuesFile)
+	if s.valuesFile != "" {
+		r.valueFlags = append(r.valueFlags, "--values="+s.valuesFile)
 	}
 	if !hasSmoke {
 		return nil

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
+	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // containerRuntime has the shell commands for the images of a node.
@@ -34,13 +35,13 @@ func containerd(ctr string) containerRuntime {
 	const withSameDigest = `$1 ~ built { print $1; ours[$3] } $1 ~ /^sha256:/ { if ($3 in ours) print $1 }`
 	return containerRuntime{
 		load:   ctr + " images import -",
-		remove: fmt.Sprintf("%s images list | awk -v built=%s %s | xargs -r %[1]s images rm", ctr, quote(builtNames), quote(withSameDigest)),
+		remove: fmt.Sprintf("%s images list | awk -v built=%s %s | xargs -r %[1]s images rm", ctr, text.ShellQuote(builtNames), text.ShellQuote(withSameDigest)),
 	}
 }
 
 func likeDocker(program string) containerRuntime {
 	return containerRuntime{
 		load:   program + " load",
-		remove: fmt.Sprintf("%s images --format '{{.Repository}}:{{.Tag}}' | grep %s | xargs -r %[1]s rmi", program, quote(builtNames)),
+		remove: fmt.Sprintf("%s images --format '{{.Repository}}:{{.Tag}}' | grep %s | xargs -r %[1]s rmi", program, text.ShellQuote(builtNames)),
 	}
 }

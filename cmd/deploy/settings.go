@@ -14,6 +14,7 @@ type settings struct {
 	context       string    // of the kubeconfig; empty for the current one
 	namespace     string    // empty for that of the installation, or kube-system
 	valuesFile    string    // may be empty
+	values        values    // of that file
 	ssh           string    // a shell command, to which host and remote command are added
 	architectures []string  // in addition to those of the nodes
 	registry      *registry // nil if the image is loaded on the nodes
@@ -33,10 +34,10 @@ func readSettings() (settings, error) {
 			return s, fmt.Errorf("ARCHS: %q is not amd64 or arm64", architecture)
 		}
 	}
-	if _, err := readValues(s.valuesFile); err != nil {
+	var err error
+	if s.values, err = readValues(s.valuesFile); err != nil {
 		return s, err
 	}
-	var err error
 	if address := os.Getenv("REGISTRY"); address != "" {
 		s.registry, err = parseRegistry(address)
 	}

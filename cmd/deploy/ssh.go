@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // sshOptions make ssh fail instead of asking or hanging. Options in SSH come first, so they take precedence.
@@ -29,7 +31,7 @@ const (
 
 // runAsRoot runs a script on a node. It needs no SSH if the node is this machine.
 func runAsRoot(ctx context.Context, ssh string, node corev1.Node, script string, stdin io.Reader) error {
-	line := "sh -c " + quote(asRoot) + " sh sh -c " + quote(extendPath+script)
+	line := "sh -c " + text.ShellQuote(asRoot) + " sh sh -c " + text.ShellQuote(extendPath+script)
 	cmd := command(ctx, "sh", "-c", line)
 	if !isThisMachine(node) {
 		host, err := findHost(ctx, ssh, node)
@@ -91,6 +93,3 @@ func isThisMachine(node corev1.Node) bool {
 	}
 	return has(bootIDFile, node.Status.NodeInfo.BootID) && has(machineIDFile, node.Status.NodeInfo.MachineID)
 }
-
-// quote returns s as one word of a shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
