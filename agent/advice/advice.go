@@ -46,12 +46,7 @@ type Cause struct {
 // NamesSubject reports whether the steps for a fault are about its subject. Those cannot be taken for
 // another fault that blames it.
 func NamesSubject(kind *fault.Kind) bool {
-	for _, s := range kind.Steps {
-		if ofSubject.MatchString(s.Text + s.Command) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(kind.Steps, func(s fault.Step) bool { return ofSubject.MatchString(s.Text + s.Command) })
 }
 
 var ofSubject = regexp.MustCompile(`\{(subject|host|namespace|name)\}`)

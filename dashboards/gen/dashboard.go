@@ -106,11 +106,9 @@ func (d dashboard) variables() []any {
 // right.
 func (d dashboard) panels() []any {
 	var list []any
-	id := 0
 	y := 0
 	add := func(p object, x, w, h int) {
-		id++
-		p["id"] = id
+		p["id"] = len(list) + 1
 		p["gridPos"] = object{"x": x, "y": y, "w": w, "h": h}
 		list = append(list, p)
 	}
