@@ -3,9 +3,9 @@ package smoke
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
@@ -22,18 +22,13 @@ const maxProblemLength = 400
 func (t *Task) runClient(ctx context.Context) ClientReport {
 	ctx, cancel := context.WithTimeout(ctx, t.timeLimit())
 	defer cancel()
-	report := ClientReport{Node: t.Node, Findings: make([]Finding, len(t.Steps))}
-	var running sync.WaitGroup
-	for i, step := range t.Steps {
-		running.Go(func() { report.Findings[i] = t.runClientStep(ctx, step) })
-	}
-	running.Wait()
-	return report
+	findings := check.Map(t.Steps, func(step string) Finding { return t.runClientStep(ctx, step) })
+	return ClientReport{Node: t.Node, Findings: findings}
 }
 
 func (t *Task) runClientStep(ctx context.Context, step string) Finding {
-	check := t.clientCheck(step)
-	if check == nil {
+	try := t.clientCheck(step)
+	if try == nil {
 		return Finding{Step: step, Problem: "the image is older than this program, and does not have this step"}
 	}
 	timeout := attemptTimeout
@@ -42,7 +37,7 @@ func (t *Task) runClientStep(ctx context.Context, step string) Finding {
 		timeout = t.timeLimit() / 3
 	}
 	began := time.Now()
-	err := retry(ctx, timeout, check)
+	err := retry(ctx, timeout, try)
 	finding := Finding{Step: step, Seconds: time.Since(began).Seconds()}
 	if err != nil {
 		finding.Problem = err.Error()[:min(len(err.Error()), maxProblemLength)]
@@ -77,11 +72,11 @@ type partialFailure struct{ error }
 
 // retry repeats a check until it succeeds or ctx ends. It returns the error of the last attempt
 // that ctx has not interrupted.
-func retry(ctx context.Context, timeout time.Duration, check func(context.Context) error) error {
+func retry(ctx context.Context, timeout time.Duration, try func(context.Context) error) error {
 	var lastErr error
 	for {
 		attemptCtx, cancel := context.WithTimeout(ctx, timeout)
-		err := check(attemptCtx)
+		err := try(attemptCtx)
 		cancel()
 		isInterrupted := ctx.Err() != nil
 		if err == nil && !isInterrupted {

@@ -13,9 +13,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/echo"
 )
 
@@ -142,14 +142,10 @@ func (t *Task) checkAPIServer(ctx context.Context) error {
 // all addresses at the same time, and waits for the whole time of an attempt.
 func (t *Task) checkPolicy(ctx context.Context) error {
 	addrs := slices.Concat(t.Guarded.Addrs, t.Peer.Addrs)
-	errs := make([]error, len(addrs))
-	var connecting sync.WaitGroup
-	for i, addr := range addrs {
-		connecting.Go(func() {
-			_, errs[i] = t.prober().Get(ctx, netip.AddrPortFrom(addr, echoPort))
-		})
-	}
-	connecting.Wait()
+	errs := check.Map(addrs, func(addr netip.Addr) error {
+		_, err := t.prober().Get(ctx, netip.AddrPortFrom(addr, echoPort))
+		return err
+	})
 	for i, err := range errs {
 		isGuarded := i < len(t.Guarded.Addrs)
 		if isGuarded && err == nil {

@@ -54,11 +54,7 @@ func (k *kubelets) check(ctx context.Context, r *report) error {
 		return err
 	}
 	due := k.choosePaths(r.Now())
-	var parallel check.Parallel
-	for _, path := range due {
-		parallel.Go(func() { path.try(ctx, k.api, r.Now()) })
-	}
-	parallel.Wait()
+	check.ForEach(due, func(path *kubeletPath) { path.try(ctx, k.api, r.Now()) })
 	unreached := 0
 	for _, path := range due {
 		if path.failure == "" || unreached == maxUnreached {

@@ -84,15 +84,11 @@ func (o *objects) check(ctx context.Context, r *report) error {
 }
 
 func (o *objects) update(ctx context.Context) error {
-	updates := []func(context.Context, *kube.Client) error{
-		o.pods.Update, o.nodes.Update, o.deployments.Update, o.daemonSets.Update, o.apiServices.Update,
+	type mirror interface {
+		Update(context.Context, *kube.Client) error
 	}
-	errs := make([]error, len(updates))
-	var parallel check.Parallel
-	for i, update := range updates {
-		parallel.Go(func() { errs[i] = update(ctx, o.api) })
-	}
-	parallel.Wait()
+	mirrors := []mirror{&o.pods, &o.nodes, &o.deployments, &o.daemonSets, &o.apiServices}
+	errs := check.Map(mirrors, func(m mirror) error { return m.Update(ctx, o.api) })
 	return cmp.Or(errs...)
 }
 

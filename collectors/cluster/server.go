@@ -41,9 +41,5 @@ func newOwnServer(env *check.Env, options kube.Options, instance nodefiles.Insta
 }
 
 func (s *server) check(ctx context.Context, r *check.Report) {
-	var parallel check.Parallel
-	for _, t := range s.topics {
-		parallel.Go(func() { _ = t.check(ctx, r) }) // the report has the error
-	}
-	parallel.Wait()
+	check.ForEach(s.topics, func(t *topic) { _ = t.check(ctx, r) }) // the report has the error
 }

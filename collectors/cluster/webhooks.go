@@ -64,12 +64,7 @@ func (w *webhooks) check(ctx context.Context, r *report) error {
 	}
 	maps.DeleteFunc(w.suspects, func(name string, _ *suspectWebhook) bool { return hooks[name] == nil })
 	names := check.AtMost(r.Report, maxFindings, "failing webhooks", slices.Sorted(maps.Keys(hooks)))
-	attempts := make([]attempt, len(names))
-	var parallel check.Parallel
-	for i, name := range names {
-		parallel.Go(func() { attempts[i] = hooks[name].connect(ctx, w.api) })
-	}
-	parallel.Wait()
+	attempts := check.Map(names, func(name string) attempt { return hooks[name].connect(ctx, w.api) })
 	failing := 0
 	for i, name := range names {
 		if attempts[i].err != nil {

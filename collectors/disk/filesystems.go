@@ -31,17 +31,13 @@ type fileSystem struct {
 func (c *checker) findFileSystems(ctx context.Context) ([]*fileSystem, networkMounts) {
 	ctx, cancel := check.Part(ctx, 1./3)
 	defer cancel()
-	var inspections check.Parallel
-	for _, d := range c.directories {
-		inspections.Go(func() {
-			result, err := d.inspecting.Do(ctx, d.inspect)
-			d.err = err
-			if err == nil {
-				d.inspection = result
-			}
-		})
-	}
-	inspections.Wait()
+	check.ForEach(c.directories, func(d *directory) {
+		result, err := d.inspecting.Do(ctx, d.inspect)
+		d.err = err
+		if err == nil {
+			d.inspection = result
+		}
+	})
 
 	var paths []string
 	for _, d := range c.directories {

@@ -115,15 +115,10 @@ func SilenceStatus(ctx context.Context, env *check.Env) health.Status {
 	for _, peer := range neighbours.Select(env.Node, env.Mesh.Peers(), DefaultProbing.Neighbours) {
 		others = append(others, peer.Probe...)
 	}
-	answered := make([]bool, len(others))
-	var probes check.Parallel
-	for i, addr := range others {
-		probes.Go(func() {
-			_, err := env.ProberIn(pod).Get(ctx, netip.AddrPortFrom(addr, probepod.Port))
-			answered[i] = err == nil
-		})
-	}
-	probes.Wait()
+	answered := check.Map(others, func(addr netip.Addr) bool {
+		_, err := env.ProberIn(pod).Get(ctx, netip.AddrPortFrom(addr, probepod.Port))
+		return err == nil
+	})
 	if slices.Contains(answered, true) {
 		return health.Critical
 	}

@@ -99,11 +99,7 @@ type checker struct {
 
 func (c *checker) run(ctx context.Context, r *check.Report) error {
 	c.standalone = c.standalone && c.env.Files.Standalone()
-	var checks check.Parallel
-	for _, runtime := range c.runtimes {
-		checks.Go(func() { runtime.check(ctx, r, c.standalone) })
-	}
-	checks.Wait()
+	check.ForEach(c.runtimes, func(runtime *checkedRuntime) { runtime.check(ctx, r, c.standalone) })
 	return nil
 }
 
