@@ -10,28 +10,21 @@ import (
 func NameLimits(s Settings) { nameLimits("", reflect.ValueOf(s).Elem()) }
 
 func nameLimits(key string, v reflect.Value) {
+	if v.IsZero() { // a limit that is switched off, a nil pointer, or a block without limits
+		return
+	}
 	name := strings.ReplaceAll(key, "_", " ")
 	switch limit := v.Addr().Interface().(type) {
 	case *Count:
-		if *limit != (Count{}) {
-			limit.name = name
-		}
+		limit.name = name
 	case *Minimum:
-		if *limit != (Minimum{}) {
-			limit.name = name
-		}
+		limit.name = name
 	case *Ratio:
-		if *limit != (Ratio{}) {
-			limit.name = name
-		}
+		limit.name = name
 	case *Latency:
-		if *limit != (Latency{}) {
-			limit.name = name
-		}
+		limit.name = name
 	case *Remaining:
-		if *limit != (Remaining{}) {
-			limit.name = name
-		}
+		limit.name = name
 	default:
 		nameLimitsWithin(key, v)
 	}
@@ -40,9 +33,7 @@ func nameLimits(key string, v reflect.Value) {
 func nameLimitsWithin(key string, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		if !v.IsNil() {
-			nameLimits(key, v.Elem())
-		}
+		nameLimits(key, v.Elem())
 	case reflect.Slice:
 		for i := range v.Len() {
 			nameLimits(key, v.Index(i))
