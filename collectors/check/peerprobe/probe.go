@@ -124,16 +124,9 @@ func (n *Network) locateLoss(ctx context.Context, prober echo.Prober, neighbour 
 		return
 	}
 	path.respondsLate = errOverPath == nil
-	if errOverPath == nil {
-		path.arrivedKnown = true
-		path.arrived = countOverPath
-	}
-	if errOverHost == nil {
-		path.arrivedKnown = true
-		path.arrived = max(path.arrived, countOverHost)
-	}
+	path.arrivedKnown = errOverPath == nil || errOverHost == nil
 	if path.arrivedKnown {
-		path.arrived = max(path.arrived, len(path.burst.Answers))
+		path.arrived = max(countOverPath, countOverHost, len(path.burst.Answers)) // a request that fails counts 0
 	}
 }
 
