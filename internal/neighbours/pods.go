@@ -56,21 +56,21 @@ func (p *Pods) update(now time.Time, list func() []netip.Addr, filter func([]net
 func onlyResponding(pods []netip.Addr) []netip.Addr {
 	ctx, cancel := context.WithTimeout(context.Background(), podTimeout)
 	defer cancel()
-	alive := Alive(ctx, echo.Prober{}, pods)
-	return slices.DeleteFunc(slices.Clone(pods), func(a netip.Addr) bool { return !alive[a] })
+	return Responding(ctx, echo.Prober{}, pods)
 }
 
-// Alive tests all pods at the same time and returns which of them respond.
-func Alive(ctx context.Context, prober echo.Prober, pods []netip.Addr) map[netip.Addr]bool {
+// Responding tests all pods at the same time and returns those that respond.
+func Responding(ctx context.Context, prober echo.Prober, pods []netip.Addr) (responding []netip.Addr) {
 	responds := make([]bool, len(pods))
 	var probes sync.WaitGroup
 	for i, pod := range pods {
 		probes.Go(func() { responds[i] = prober.Alive(ctx, netip.AddrPortFrom(pod, discardPort)) })
 	}
 	probes.Wait()
-	alive := make(map[netip.Addr]bool, len(pods))
 	for i, pod := range pods {
-		alive[pod] = responds[i]
+		if responds[i] {
+			responding = append(responding, pod)
+		}
 	}
-	return alive
+	return responding
 }

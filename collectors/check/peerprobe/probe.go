@@ -133,6 +133,5 @@ func (n *Network) locateLoss(ctx context.Context, prober echo.Prober, neighbour 
 // anyPodResponds asks only pods whose packets take the same route as those to their node.
 func anyPodResponds(ctx context.Context, prober echo.Prober, pods []netip.Addr, node netip.Addr) bool {
 	pods = slices.DeleteFunc(pods, func(pod netip.Addr) bool { return !netpath.SameRoute(pod, node) })
-	alive := neighbours.Alive(ctx, prober, pods)
-	return slices.ContainsFunc(pods, func(pod netip.Addr) bool { return alive[pod] })
+	return len(neighbours.Responding(ctx, prober, pods)) > 0
 }
