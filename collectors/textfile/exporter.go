@@ -54,12 +54,5 @@ func (e *exporter) add(families []*dto.MetricFamily) (exported, found int) {
 // merge returns the families of all files. The error is about series that occur twice, or with
 // different types; the others are returned nevertheless.
 func (e *exporter) merge() ([]*dto.MetricFamily, error) {
-	merged, err := e.files.Gather()
-	var families []*dto.MetricFamily
-	for _, family := range merged {
-		if len(family.Metric) > 0 {
-			families = append(families, family)
-		}
-	}
-	return families, err
+	return e.files.Gather() // it leaves out families of which no series has fit
 }
