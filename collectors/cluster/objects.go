@@ -8,8 +8,10 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/utils/ptr"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -94,10 +96,5 @@ func (o *objects) update(ctx context.Context) error {
 
 // findCondition returns the condition of a type, or the zero condition.
 func findCondition(conditions []metav1.Condition, conditionType string) metav1.Condition {
-	for _, condition := range conditions {
-		if condition.Type == conditionType {
-			return condition
-		}
-	}
-	return metav1.Condition{}
+	return ptr.Deref(meta.FindStatusCondition(conditions, conditionType), metav1.Condition{})
 }

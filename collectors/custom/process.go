@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/prometheus/procfs"
+	"k8s.io/utils/ptr"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 )
@@ -29,12 +30,7 @@ func (p *process) Validate() error {
 	return nil
 }
 
-func (p *process) minimum() int {
-	if p.Min == nil {
-		return 1
-	}
-	return *p.Min
-}
+func (p *process) minimum() int { return ptr.Deref(p.Min, 1) }
 
 func (p *process) run(ctx context.Context, r *result) {
 	proc, err := procfs.NewFS(r.env.Files.Proc)

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"testing"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
@@ -98,7 +100,7 @@ func readNodeInfo(t *testing.T, files nodefiles.Files) nodeInfo {
 		server:    client.Host(t.Context()),
 		node:      name,
 		healthURL: kubelet.HealthURL(),
-		dns:       fmt.Sprint(kubelet.ClusterDNS, " ", kubelet.ClusterDomain, " ", deref(kubelet.ResolvConf)),
+		dns:       fmt.Sprint(kubelet.ClusterDNS, " ", kubelet.ClusterDomain, " ", ptr.Deref(kubelet.ResolvConf, "")),
 		runtime:   kubelet.ContainerRuntimeEndpoint,
 	}
 	instance, err := files.StaticPod("kube-scheduler")
