@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 )
 
 // process counts the processes of the node, outside of containers, for which all its keys hold.
@@ -57,16 +58,13 @@ func (p *process) run(ctx context.Context, r *result) {
 	}
 }
 
-// maxName is how many bytes of a program's name the kernel stores.
-const maxName = 15
-
 // matches reports whether a process counts. If reading it fails, it has ended.
 func (p *process) matches(candidate procfs.Proc) bool {
 	stat, err := candidate.Stat()
 	if err != nil || stat.State == "Z" { // a zombie
 		return false
 	}
-	if p.Program != "" && stat.Comm != p.Program[:min(len(p.Program), maxName)] {
+	if p.Program != "" && stat.Comm != addon.CutByKernel(p.Program) {
 		return false
 	}
 	status, err := candidate.NewStatus()

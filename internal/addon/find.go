@@ -7,8 +7,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
-// maxProcessName is the length in bytes to which the kernel cuts the name of a process.
-const maxProcessName = 15
+// MaxProcessName is the length in bytes to which the kernel cuts the name of a process.
+const MaxProcessName = 15
 
 var (
 	known = slices.Concat(core, All)
@@ -17,7 +17,7 @@ var (
 )
 
 // CutByKernel returns the name of a process as the kernel has it.
-func CutByKernel(process string) string { return process[:min(len(process), maxProcessName)] }
+func CutByKernel(process string) string { return process[:min(len(process), MaxProcessName)] }
 
 // OfProcess returns the program of a process, whose name the kernel may have cut.
 func OfProcess(name string) *Addon {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 )
 
 // searchedPrograms are those that runningCommands finds. One search finds all of them, because many checks ask for
@@ -126,7 +128,7 @@ func (f Files) searchPrograms(last *search) *search {
 		process := f.Proc + "/" + name
 		running := readName(process)
 		for _, program := range searchedPrograms {
-			if running != kernelName(program) {
+			if running != addon.CutByKernel(program) {
 				continue
 			}
 			if c, ok := readCommand(process, program); ok {
@@ -163,7 +165,7 @@ func isProcessID(name string) bool { return name[0] >= '1' && name[0] <= '9' }
 
 // readCommand returns how a process was started. It returns false if the process is not a trusted one of the program.
 func readCommand(process, program string) (command, bool) {
-	if readName(process) != kernelName(program) {
+	if readName(process) != addon.CutByKernel(program) {
 		return command{}, false
 	}
 	startedBy, trusted := findOwner(process, program)
@@ -189,12 +191,6 @@ func readCommand(process, program string) (command, bool) {
 	}, true
 }
 
-// maxNameLength is how much the kernel keeps of the name of a program.
-const maxNameLength = 15
-
-// kernelName returns the name that the kernel has for processes of a program.
-func kernelName(program string) string { return program[:min(len(program), maxNameLength)] }
-
 // readName returns the name that the kernel has for a process, because the command line may be unavailable while the
 // process hangs. It needs three system calls, and os.ReadFile ten: this is done for each process of the node.
 func readName(process string) string {
@@ -203,7 +199,7 @@ func readName(process string) string {
 		return ""
 	}
 	defer unix.Close(file)
-	var name [maxNameLength + 1]byte // with a line break
+	var name [addon.MaxProcessName + 1]byte // with a line break
 	length, _ := unix.Read(file, name[:])
 	return strings.TrimSpace(string(name[:max(length, 0)]))
 }
