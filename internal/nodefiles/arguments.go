@@ -22,5 +22,5 @@ func (f Files) readArguments(l *distro.Layout, program string) map[string]string
 			args = append(args, splitWords(line)...)
 		}
 	}
-	return parseFlags(expandVariables(args, l.Variables))
+	return Flags(expandVariables(args, l.Variables))
 }

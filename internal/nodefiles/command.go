@@ -14,7 +14,7 @@ type command struct {
 	manifest    string // the file, if it was read there
 	container   string // its name in the manifest
 
-	flags     map[string]string // as parseFlags returns them
+	flags     map[string]string // as Flags returns them
 	variables map[string]string // the environment
 	directory string            // in which it runs; may be empty
 	volumes   Volumes
@@ -53,8 +53,8 @@ func (c command) settings(prefix string, names []string) map[string]string {
 	return found
 }
 
-// parseFlags returns the values of flags by name, without dashes. A flag without a value is "true".
-func parseFlags(args []string) map[string]string {
+// Flags returns the values of flags by name, without dashes. A flag without a value is "true". They may be secret.
+func Flags(args []string) map[string]string {
 	flags := make(map[string]string)
 	for i, arg := range args {
 		if !strings.HasPrefix(arg, "-") {

@@ -58,7 +58,7 @@ func (c *container) commandLine() []string {
 
 // parseKnownFlags leaves out the flags whose values are known only when the container runs, such as $(POD_IP).
 func parseKnownFlags(args []string) map[string]string {
-	flags := parseFlags(args)
+	flags := Flags(args)
 	maps.DeleteFunc(flags, func(_, value string) bool { return variableReference.MatchString(value) })
 	return flags
 }

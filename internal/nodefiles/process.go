@@ -47,15 +47,6 @@ type sharedSearch struct {
 // searches has a *sharedSearch by procfs.
 var searches sync.Map
 
-// runningCommand returns the first of runningCommands. It returns false if there is none.
-func (f Files) runningCommand(program string) (command, bool) {
-	commands := f.runningCommands(program)
-	if len(commands) == 0 {
-		return command{}, false
-	}
-	return commands[0], true
-}
-
 // runningCommands returns how the processes of a program were started, if findOwner trusts them.
 func (f Files) runningCommands(program string) []command {
 	if f.Proc == "" {
@@ -185,7 +176,7 @@ func readCommand(process, program string) (command, bool) {
 		service:     startedBy.service,
 		inStaticPod: startedBy.inStaticPod,
 		process:     process,
-		flags:       parseFlags(args[1:]),
+		flags:       Flags(args[1:]),
 		variables:   parseVariables(strings.Split(string(environment), "\x00")),
 		directory:   directory,
 	}, true

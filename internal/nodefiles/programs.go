@@ -76,7 +76,7 @@ func (f Files) KubeconfigOf(program string) (string, Volumes) {
 func (f Files) runsControlPlane() bool {
 	manifests := f.readManifests()
 	return slices.ContainsFunc([]string{"kube-apiserver", "kube-scheduler", "kube-controller-manager"}, func(program string) bool {
-		_, isKnown := f.startedWith(program, "", controlPlaneFlags)
+		_, isKnown := f.startedWith(program, controlPlaneFlags)
 		return isKnown || slices.ContainsFunc(manifests, func(m *manifest) bool { return len(m.commands(program)) > 0 })
 	})
 }

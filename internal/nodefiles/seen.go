@@ -106,10 +106,11 @@ func enabledUnit(service string) string {
 }
 
 // startedWith returns the settings with which a program was started: those of its running process or, if there is
-// none, those of the service that ran it last, as long as that is enabled. prefix and names are as in command.settings.
-func (f Files) startedWith(program, prefix string, names []string) (settings map[string]string, isKnown bool) {
-	if process, isRunning := f.runningCommand(program); isRunning {
-		settings := process.pathsOnNode(process.settings(prefix, names))
+// none, those of the service that ran it last, as long as that is enabled. names are as in command.settings.
+func (f Files) startedWith(program string, names []string) (settings map[string]string, isKnown bool) {
+	if running := f.runningCommands(program); len(running) > 0 {
+		process := running[0]
+		settings := process.pathsOnNode(process.settings("", names))
 		f.Seen.add(program, seenService{Service: process.service, Settings: settings})
 		return settings, true
 	}

@@ -11,9 +11,6 @@ func (f Files) KubeletFiles() []string {
 	return append(f.kubeletConfigs(f.kubeletFlags(), f.Layouts), distro.KubeletFlagFiles...)
 }
 
-// Flags returns the values of flags by name, without dashes. They may be secret.
-func Flags(args []string) map[string]string { return parseFlags(args) }
-
 // FlagsInText is like Flags for a unit, an environment file or a list of arguments.
 func FlagsInText(content string) map[string]string {
 	unquote := strings.NewReplacer(`="--`, " --", `='--`, " --", "=--", " --", `"`, "", "'", "")
@@ -22,7 +19,7 @@ func FlagsInText(content string) map[string]string {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
 			continue
 		}
-		for name, value := range parseFlags(strings.Fields(unquote.Replace(line))) {
+		for name, value := range Flags(strings.Fields(unquote.Replace(line))) {
 			if strings.Contains(line, "--"+name) {
 				flags[name] = value
 			}

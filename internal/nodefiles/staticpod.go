@@ -35,7 +35,7 @@ type Instance struct {
 // *HangError if that is not known.
 // Flags for the leader election also have what the program's configuration file sets.
 func (f Files) StaticPod(program string) (Instance, error) {
-	if flags, isKnown := f.startedWith(program, "", controlPlaneFlags); isKnown {
+	if flags, isKnown := f.startedWith(program, controlPlaneFlags); isKnown {
 		return Instance{Flags: f.addLeaderElection(flags)}, nil
 	}
 	f, missed := f.Track()

@@ -41,7 +41,7 @@ func (f Files) readUnitCommand(file, program string) command {
 	if i := slices.IndexFunc(args, isProgram); i >= 0 {
 		args = args[i+1:]
 	}
-	return command{flags: parseFlags(args), variables: variables}
+	return command{flags: Flags(args), variables: variables}
 }
 
 // expandSpecifiers replaces the specifiers for the name of a unit: "etcd@1.service" has the prefix "etcd" and
