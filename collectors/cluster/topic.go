@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -65,11 +64,7 @@ func reportError(subject *check.Subject, err error) {
 // quote shortens a message of Kubernetes in the middle, because the reason of a nested error is at its end.
 func quote(message string) string {
 	const head, tail = 90, 150
-	message = mask.Secrets(text.Clip(message, 4096))
-	if len(message) <= head+tail {
-		return message
-	}
-	return strings.ToValidUTF8(message[:head]+" ... "+message[len(message)-tail:], "")
+	return text.ClipMiddle(mask.Secrets(text.Clip(message, 4096)), head, tail)
 }
 
 // firstFew returns at most maxFindings items.

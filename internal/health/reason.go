@@ -88,8 +88,7 @@ func (l LogLine) Masked() *LogLine {
 	const head, gap = 90, " ... "
 	l.Text = text.ShortenIDs(mask.Secrets(text.Clip(l.Text, math.MaxInt)))
 	if len(l.Text) > maxLogText {
-		tail := l.Text[len(l.Text)-(maxLogText-head-len(gap)):]
-		l.Text = strings.ToValidUTF8(l.Text[:head]+gap+tail, "")
+		l.Text = text.ClipMiddle(l.Text, head, maxLogText-head-len(gap))
 	}
 	return l.Bounded()
 }
