@@ -38,7 +38,7 @@ var statusMetrics = []string{
 
 func isNeededWithoutUser(line []byte) bool {
 	name := bytes.TrimPrefix(line, []byte("# TYPE "))
-	return isNeeded(line) || slices.ContainsFunc(statusMetrics, func(metric string) bool { return hasPrefix(name, metric) })
+	return isNeeded(line) || slices.ContainsFunc(statusMetrics, func(metric string) bool { return bytes.HasPrefix(name, []byte(metric)) })
 }
 
 // metricFamilies are parsed metrics by name.

@@ -48,14 +48,10 @@ var neededMetrics = []string{
 // would take most of the CPU time of this check.
 func isNeeded(line []byte) bool {
 	name := bytes.TrimPrefix(line, []byte("# TYPE "))
-	if hasPrefix(name, "g") || hasPrefix(name, "#") { // most lines: those of gRPC and Go, and help texts
+	if bytes.HasPrefix(name, []byte("g")) || bytes.HasPrefix(name, []byte("#")) { // most lines: those of gRPC and Go, and help texts
 		return false
 	}
-	return slices.ContainsFunc(neededMetrics, func(metric string) bool { return hasPrefix(name, metric) })
-}
-
-func hasPrefix(line []byte, prefix string) bool {
-	return len(line) >= len(prefix) && string(line[:len(prefix)]) == prefix
+	return slices.ContainsFunc(neededMetrics, func(metric string) bool { return bytes.HasPrefix(name, []byte(metric)) })
 }
 
 // parseMetrics parses the response of a member's metrics endpoint. The result is useful even if

@@ -24,7 +24,7 @@ func (c *checker) judgeLearner(r *check.Report, subject *check.Subject, m *membe
 
 // isJoining reports whether a learner is new. A voter never becomes a learner, so the start of its process counts, too.
 func (c *checker) isJoining(r *check.Report, m *member) bool {
-	age := r.Now().Sub(c.learnerSince.note(m.id, r.Now()))
+	age := c.learnerSince.age(m.id, r.Now())
 	if m.local != nil && !m.exported.started.IsZero() { // the clock of another machine may differ
 		age = max(age, r.Now().Sub(m.exported.started))
 	}
@@ -34,7 +34,7 @@ func (c *checker) isJoining(r *check.Report, m *member) bool {
 // judgeListedLearner reports a learner that no agent checks.
 func (c *checker) judgeListedLearner(r *check.Report, subject *check.Subject, m *member, id uint64) {
 	isCheckedHere := slices.ContainsFunc(c.members, func(other *member) bool { return other.id == id })
-	isJoining := r.Now().Sub(c.learnerSince.note(id, r.Now())) < startupAllowance
+	isJoining := c.learnerSince.age(id, r.Now()) < startupAllowance
 	if isJoining || isCheckedHere || c.reported.isChecked(health.EtcdID(id)) {
 		return
 	}

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"maps"
 	"net/url"
 	"slices"
@@ -51,11 +52,10 @@ const startupAllowance = 5 * time.Minute
 // firstSeen has the time at which each member was first seen in some state.
 type firstSeen map[uint64]time.Time
 
-func (f firstSeen) note(id uint64, now time.Time) time.Time {
-	if f[id].IsZero() {
-		f[id] = now
-	}
-	return f[id]
+// age returns for how long a member has been in the state. The first call for it starts that time.
+func (f firstSeen) age(id uint64, now time.Time) time.Duration {
+	f[id] = cmp.Or(f[id], now)
+	return now.Sub(f[id])
 }
 
 // judgeMembership judges what the members of each cluster report about each other.
@@ -114,11 +114,11 @@ func (c *checker) judgePeers(r *check.Report, subject *check.Subject, members []
 // mayBeNew reports whether a peer may have yet to start. A list that is taken from the metrics does not say so.
 func (c *checker) mayBeNew(r *check.Report, m *member, id uint64) bool {
 	_, wasReached := m.exported.peerConnected[id]
-	return m.hasRefused && !wasReached && r.Now().Sub(c.unstartedSince.note(id, r.Now())) < startupAllowance
+	return m.hasRefused && !wasReached && c.unstartedSince.age(id, r.Now()) < startupAllowance
 }
 
 func (c *checker) judgeUnstarted(r *check.Report, subject *check.Subject, m *member, id uint64) {
-	if r.Now().Sub(c.unstartedSince.note(id, r.Now())) >= startupAllowance {
+	if c.unstartedSince.age(id, r.Now()) >= startupAllowance {
 		subject.Warning("has a member that has never started: %s; start it, or remove it with etcdctl member remove %s", m.known.address(id), m.known.name(id))
 	}
 }
