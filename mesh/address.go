@@ -81,7 +81,7 @@ func (m *Mesh) learnAddress(ctx context.Context) {
 		}
 		if seen.IsValid() && unreached >= maxUnreached {
 			m.learned.set(seen, m.cfg.Now())
-			m.requestSave()
+			wake.Up(m.saveSoon)
 		}
 		if !wake.Wait(ctx, tick.C) {
 			return

@@ -13,7 +13,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/beat"
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/savedfile"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
 	"github.com/grapevine-mesh/grapevine/mesh/spread"
 )
 
@@ -73,11 +72,6 @@ func (m *Mesh) saveState(ctx context.Context) {
 		case <-beat.After(saveInterval):
 		}
 	}
-}
-
-// requestSave makes saveState run at once.
-func (m *Mesh) requestSave() {
-	wake.Up(m.saveSoon)
 }
 
 func (s savedState) equal(other savedState) bool {

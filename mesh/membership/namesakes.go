@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -37,18 +38,11 @@ func (n *namesakes) add(s *serf.Member, now time.Time) {
 }
 
 // recent returns the agents that have been heard of lately, and removes the others.
-func (n *namesakes) recent(now time.Time) (addresses []string) {
+func (n *namesakes) recent(now time.Time) []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for address, last := range n.seen {
-		if now.Sub(last) > namesakeTime {
-			delete(n.seen, address)
-			continue
-		}
-		addresses = append(addresses, address)
-	}
-	slices.Sort(addresses)
-	return addresses
+	maps.DeleteFunc(n.seen, func(_ string, last time.Time) bool { return now.Sub(last) > namesakeTime })
+	return slices.Sorted(maps.Keys(n.seen))
 }
 
 // otherAddresses returns the addresses at which others have lately known a node with the name
