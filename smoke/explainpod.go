@@ -49,13 +49,11 @@ func (r *run) explainPod(ctx context.Context, p *corev1.Pod) verdict {
 
 // explainContainer says why the container of a pod does not run, or does not end.
 func (r *run) explainContainer(ctx context.Context, p *corev1.Pod) string {
-	var state corev1.ContainerState
-	if c := smokeContainer(p); c != nil {
-		state = c.State
-	} else if p.Status.Phase == corev1.PodFailed {
-		return "the pod was rejected: " + p.Status.Reason + ", " + text.Clip(p.Status.Message, 300)
-	}
+	container := smokeContainer(p)
+	state := container.State
 	switch {
+	case container.Name == "" && p.Status.Phase == corev1.PodFailed:
+		return "the pod was rejected: " + p.Status.Reason + ", " + text.Clip(p.Status.Message, 300)
 	case state.Waiting != nil && kube.IsPullFailure(state.Waiting.Reason):
 		return fmt.Sprintf("the image %s is missing and cannot be pulled (%s: %s); %s",
 			r.settings.Image, state.Waiting.Reason, text.Clip(state.Waiting.Message, 250), importHint)

@@ -44,7 +44,7 @@ func (r *run) judgeClients() {
 // readClientReport reads the termination message of a client.
 func readClientReport(p *corev1.Pod) (ClientReport, error) {
 	var report ClientReport
-	if p == nil || smokeContainer(p) == nil || smokeContainer(p).State.Terminated == nil {
+	if p == nil || smokeContainer(p).State.Terminated == nil {
 		return report, errors.New("its pod no longer exists")
 	}
 	message := smokeContainer(p).State.Terminated.Message

@@ -64,6 +64,6 @@ func (r *run) preventForcedPull(ctx context.Context) verdict {
 
 // lacksLoadedImage reports whether a pod waits for an image that is not on its node and must not be pulled.
 func lacksLoadedImage(p *corev1.Pod) bool {
-	c := smokeContainer(p)
-	return c != nil && c.State.Waiting != nil && c.State.Waiting.Reason == kube.NeverPull
+	waiting := smokeContainer(p).State.Waiting
+	return waiting != nil && waiting.Reason == kube.NeverPull
 }

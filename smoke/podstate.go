@@ -24,37 +24,30 @@ func isAccepted(p *corev1.Pod) bool {
 
 // isRunning reports whether the container of a pod runs and can be reached.
 func isRunning(p *corev1.Pod) bool {
-	c := smokeContainer(p)
-	return c != nil && c.State.Running != nil && len(p.Status.PodIPs) > 0
+	return smokeContainer(p).State.Running != nil && len(p.Status.PodIPs) > 0
 }
 
 func hasSucceeded(p *corev1.Pod) bool {
-	c := smokeContainer(p)
-	return c != nil && c.State.Terminated != nil && c.State.Terminated.ExitCode == 0
+	end := smokeContainer(p).State.Terminated
+	return end != nil && end.ExitCode == 0
 }
 
 // hasFailed reports whether a pod that is not in the expected state will never reach it.
 func hasFailed(p *corev1.Pod) bool {
-	if p.Status.Phase == corev1.PodFailed {
-		return true
-	}
-	c := smokeContainer(p)
-	if c == nil {
-		return false
-	}
-	lacksImage := c.State.Waiting != nil && kube.IsPullFailure(c.State.Waiting.Reason)
-	return c.State.Terminated != nil || lacksImage
+	state := smokeContainer(p).State
+	lacksImage := state.Waiting != nil && kube.IsPullFailure(state.Waiting.Reason)
+	return p.Status.Phase == corev1.PodFailed || state.Terminated != nil || lacksImage
 }
 
 // smokeContainer returns the status of the container that the run has created: an admission
-// webhook may have added others. It is nil before the kubelet has written one.
-func smokeContainer(p *corev1.Pod) *corev1.ContainerStatus {
+// webhook may have added others. It is empty before the kubelet has written one.
+func smokeContainer(p *corev1.Pod) corev1.ContainerStatus {
 	for i := range p.Status.ContainerStatuses {
 		if p.Status.ContainerStatuses[i].Name == containerName {
-			return &p.Status.ContainerStatuses[i]
+			return p.Status.ContainerStatuses[i]
 		}
 	}
-	return nil
+	return corev1.ContainerStatus{}
 }
 
 // podProgress is how far some pods are on the way to a state.
