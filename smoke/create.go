@@ -56,17 +56,10 @@ func (r *run) createServers(ctx context.Context) verdict {
 // there is only one node, it connects to the server there.
 func (r *run) createClients(ctx context.Context) verdict {
 	servers := r.serverPeers()
-	clientSteps := []string{StepTCP, StepUDP, StepService}
-	if r.settings.Steps.DNS {
-		clientSteps = append(clientSteps, StepDNS)
-	}
-	if r.settings.Steps.API {
-		clientSteps = append(clientSteps, StepAPI)
-	}
 	clusterIP, _ := netip.ParseAddr(r.service.Spec.ClusterIP)
 	for i, node := range r.report.Nodes {
 		task := Task{
-			Steps:   clientSteps,
+			Steps:   r.settings.clientSteps(),
 			Seconds: r.clientTime.Seconds(),
 			Peer:    servers[len(servers)-1-i],
 			Service: netip.AddrPortFrom(clusterIP, echoPort),

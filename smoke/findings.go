@@ -26,7 +26,7 @@ func (r *run) judgeClients() {
 		reports[i] = report
 	}
 	longest := 0.0
-	for _, step := range []string{StepTCP, StepUDP, StepService, StepDNS, StepAPI} {
+	for _, step := range r.settings.clientSteps() {
 		seconds := 0.0
 		var verdicts []verdict
 		for i := range reports {

@@ -117,13 +117,7 @@ var steps = map[string]stepInfo{
 
 // stepNames lists the steps of a run with these settings.
 func (s *Settings) stepNames() []string {
-	names := []string{StepAdmit, StepSchedule, StepStart, StepRuntime, StepTCP, StepUDP, StepService}
-	if s.Steps.DNS {
-		names = append(names, StepDNS)
-	}
-	if s.Steps.API {
-		names = append(names, StepAPI)
-	}
+	names := append([]string{StepAdmit, StepSchedule, StepStart, StepRuntime}, s.clientSteps()...)
 	if s.Steps.Policy {
 		names = append(names, StepPolicy)
 	}
@@ -131,4 +125,16 @@ func (s *Settings) stepNames() []string {
 		names = append(names, StepVolume)
 	}
 	return append(names, StepDelete)
+}
+
+// clientSteps lists the steps that each client takes.
+func (s *Settings) clientSteps() []string {
+	names := []string{StepTCP, StepUDP, StepService}
+	if s.Steps.DNS {
+		names = append(names, StepDNS)
+	}
+	if s.Steps.API {
+		names = append(names, StepAPI)
+	}
+	return names
 }
