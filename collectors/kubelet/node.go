@@ -122,13 +122,11 @@ func conditionValue(status corev1.ConditionStatus) float64 {
 
 // judgeConditions reports each condition that a healthy node does not have.
 func (c *checker) judgeConditions(subject *check.Subject) {
-	reported := false
 	for _, condition := range c.node.Status.Conditions {
 		since := text.Time(condition.LastTransitionTime.Time)
 		why := text.Clip(condition.Reason+", "+condition.Message, 160)
 		switch condition.Type {
 		case corev1.NodeReady:
-			reported = true
 			judgeReady(subject, condition.Status, since, why)
 		case corev1.NodeNetworkUnavailable:
 			if condition.Status == corev1.ConditionTrue {
@@ -143,7 +141,7 @@ func (c *checker) judgeConditions(subject *check.Subject) {
 			}
 		}
 	}
-	if !reported {
+	if kube.ReadyCondition(&c.node).Type == "" {
 		subject.Warning("has not reported its status yet")
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
@@ -64,17 +65,12 @@ func (c *comparison) identify(members []clusterview.Node) {
 		member := &members[i]
 		name := cmp.Or(member.KubernetesName(), c.nodeOf[member.Name])
 		namesake := c.list.Kept[strings.ToLower(member.Name)]
-		if name == "" && slices.Contains(namesake.addresses, addressOf(member)) {
+		if name == "" && slices.Contains(namesake.addresses, hostaddr.Host(member.Member.Gossip)) {
 			name = namesake.name
 		}
 		nodeOf[member.Name] = name
 	}
 	c.nodeOf = nodeOf
-}
-
-func addressOf(member *clusterview.Node) string {
-	host, _, _ := net.SplitHostPort(member.Member.Gossip)
-	return host
 }
 
 // withoutAgent returns the Nodes that no member belongs to, the most important first. For a member whose
@@ -89,7 +85,7 @@ func (c *comparison) withoutAgent(members []clusterview.Node) (nodes []node) {
 			continue
 		}
 		likely[withoutDomain(member.Name)] = true
-		likely[addressOf(member)] = true
+		likely[hostaddr.Host(member.Member.Gossip)] = true
 	}
 	for name, n := range c.list.Kept {
 		hasAddress := slices.ContainsFunc(n.addresses, func(address string) bool { return likely[address] })

@@ -24,8 +24,8 @@ func (c *checker) reportSetup(r *check.Report, pods []*corev1.Pod) {
 	slices.SortStableFunc(active, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	images := map[string]string{}
 	for _, pod := range active {
-		kind, workload, _ := strings.Cut(workloadOf(pod), "/")
-		if !c.isSystemPod(pod) || !slices.Contains([]string{"deployment", "daemonset", "statefulset"}, kind) {
+		_, workload, hasWorkload := strings.Cut(workloadOf(pod), "/")
+		if !c.isSystemPod(pod) || !hasWorkload {
 			continue
 		}
 		for i := range pod.Spec.Containers {

@@ -1,6 +1,7 @@
 package runtimes
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -190,10 +191,7 @@ func (c *checkedRuntime) runContainer(ctx context.Context) error {
 		err = c.Wait(runCtx, container)
 	}
 	_, removeErr := c.Remove(ctx, owner.Name)
-	if err != nil {
-		return err
-	}
-	return removeErr
+	return cmp.Or(err, removeErr)
 }
 
 // imageToLoad returns an image with the binary of the agent, or nil if a missing image is not to be
