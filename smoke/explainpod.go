@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -54,7 +54,7 @@ func (r *run) explainContainer(ctx context.Context, p *corev1.Pod) string {
 	switch {
 	case container.Name == "" && p.Status.Phase == corev1.PodFailed:
 		return "the pod was rejected: " + p.Status.Reason + ", " + text.Clip(p.Status.Message, 300)
-	case state.Waiting != nil && kube.IsPullFailure(state.Waiting.Reason):
+	case state.Waiting != nil && kubestatus.IsPullFailure(state.Waiting.Reason):
 		return fmt.Sprintf("the image %s is missing and cannot be pulled (%s: %s); %s",
 			r.settings.Image, state.Waiting.Reason, text.Clip(state.Waiting.Message, 250), importHint)
 	case state.Terminated != nil:
@@ -76,7 +76,7 @@ func (r *run) explainContainer(ctx context.Context, p *corev1.Pod) string {
 // namesPullFailure reports whether the message of an event has such a reason, as in "Error: ErrImagePull".
 func namesPullFailure(message string) bool {
 	words := strings.FieldsFunc(message, func(r rune) bool { return !unicode.IsLetter(r) })
-	return slices.ContainsFunc(words, kube.IsPullFailure)
+	return slices.ContainsFunc(words, kubestatus.IsPullFailure)
 }
 
 // targetNode returns the only node that a pod of a run can be assigned to: see nodeAffinity.
@@ -98,7 +98,7 @@ func (r *run) readNodeProblem(ctx context.Context, name string) string {
 	if err != nil {
 		return ""
 	}
-	ready := kube.ReadyCondition(node)
+	ready := kubestatus.ReadyCondition(node)
 	if ready.Status == "" || ready.Status == corev1.ConditionTrue {
 		return ""
 	}

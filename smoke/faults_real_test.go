@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -168,7 +168,7 @@ func waitUntilReady(ctx context.Context, c *real.Cluster, n *real.Node, after ti
 		if err := c.APIServer.Get(ctx, "/api/v1/nodes/"+n.Name, &node); err != nil {
 			return err
 		}
-		ready := kube.ReadyCondition(&node)
+		ready := kubestatus.ReadyCondition(&node)
 		if ready.Status != corev1.ConditionTrue || !ready.LastHeartbeatTime.After(after) || len(node.Spec.Taints) > 0 {
 			return fmt.Errorf("%s is not ready: %v, taints %v", n.Name, ready, node.Spec.Taints)
 		}

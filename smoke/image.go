@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/containers"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // pullPolicy returns the policy of the pods. The names under which Grapevine is loaded on nodes are never pulled,
@@ -65,5 +65,5 @@ func (r *run) preventForcedPull(ctx context.Context) verdict {
 // lacksLoadedImage reports whether a pod waits for an image that is not on its node and must not be pulled.
 func lacksLoadedImage(p *corev1.Pod) bool {
 	waiting := smokeContainer(p).State.Waiting
-	return waiting != nil && waiting.Reason == kube.NeverPull
+	return waiting != nil && waiting.Reason == kubestatus.NeverPull
 }

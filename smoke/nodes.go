@@ -11,6 +11,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -89,7 +90,7 @@ func (r *run) listCandidates(ctx context.Context) ([]candidate, error) {
 func findSkipReason(n *corev1.Node) string {
 	system := n.Status.NodeInfo.OperatingSystem
 	architecture := n.Status.NodeInfo.Architecture
-	ready := kube.ReadyCondition(n)
+	ready := kubestatus.ReadyCondition(n)
 	switch {
 	case system != "" && system != "linux":
 		return "running " + system

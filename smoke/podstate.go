@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // podCondition reports whether a pod has reached a state.
@@ -35,7 +35,7 @@ func hasSucceeded(p *corev1.Pod) bool {
 // hasFailed reports whether a pod that is not in the expected state will never reach it.
 func hasFailed(p *corev1.Pod) bool {
 	state := smokeContainer(p).State
-	lacksImage := state.Waiting != nil && kube.IsPullFailure(state.Waiting.Reason)
+	lacksImage := state.Waiting != nil && kubestatus.IsPullFailure(state.Waiting.Reason)
 	return p.Status.Phase == corev1.PodFailed || state.Terminated != nil || lacksImage
 }
 

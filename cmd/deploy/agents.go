@@ -9,7 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 const agentContainer = "agent"
@@ -104,9 +104,9 @@ func (a agent) failure() string {
 	}
 	waiting := cmp.Or(container.State.Waiting, &corev1.ContainerStateWaiting{})
 	switch {
-	case waiting.Reason == kube.NeverPull:
+	case waiting.Reason == kubestatus.NeverPull:
 		return "the node does not have the image: run make deploy again"
-	case kube.IsDownloadFailure(waiting.Reason):
+	case kubestatus.IsDownloadFailure(waiting.Reason):
 		return "the node cannot pull the image; a private registry needs imagePullSecrets in VALUES=FILE: " + waiting.Message
 	}
 	return waiting.Message

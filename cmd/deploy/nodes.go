@@ -13,7 +13,7 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/klog/v2"
 
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 func (c *cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
@@ -23,7 +23,7 @@ func (c *cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
 
 // readiness is ConditionUnknown if the kubelet does not report, and ConditionFalse if it reports a problem.
 func readiness(node corev1.Node) corev1.ConditionStatus {
-	return cmp.Or(kube.ReadyCondition(&node).Status, corev1.ConditionUnknown)
+	return cmp.Or(kubestatus.ReadyCondition(&node).Status, corev1.ConditionUnknown)
 }
 
 func isReady(node corev1.Node) bool { return readiness(node) == corev1.ConditionTrue }

@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -52,7 +53,7 @@ func (c *checker) checkNode(ctx context.Context, r *check.Report) {
 // readNode reads the node object at its own interval, in each run while the node is not ready, and when the
 // watch has seen a cordon.
 func (c *checker) readNode(ctx context.Context, now time.Time) error {
-	ready := kube.ReadyCondition(&c.node).Status == corev1.ConditionTrue
+	ready := kubestatus.ReadyCondition(&c.node).Status == corev1.ConditionTrue
 	isRecent := now.Sub(c.readAt) <= c.NodeInterval-c.Interval/2
 	missesCordon := c.cordon.isSeen.Load() && !isCordoned(&c.node)
 	if ready && isRecent && !missesCordon {
@@ -141,7 +142,7 @@ func (c *checker) judgeConditions(subject *check.Subject) {
 			}
 		}
 	}
-	if kube.ReadyCondition(&c.node).Type == "" {
+	if kubestatus.ReadyCondition(&c.node).Type == "" {
 		subject.Warning("has not reported its status yet")
 	}
 }

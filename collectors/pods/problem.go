@@ -11,7 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -86,7 +86,7 @@ func findWaitingProblem(container corev1.ContainerStatus, lastError string) *pro
 		return &problem{status.Reason, func(s *check.Subject) *check.Finding {
 			return s.Critical("crashes repeatedly: container %s, %s%s", container.Name, text.Plural(int(container.RestartCount), "restart"), describeLastExit(container)).Is(fault.Crashes)
 		}}
-	case kube.IsPullFailure(status.Reason):
+	case kubestatus.IsPullFailure(status.Reason):
 		failure = "cannot pull an image"
 	case slices.Contains(createReasons, status.Reason):
 		failure = "cannot start a container"

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // Node reads a Node.
@@ -50,20 +52,10 @@ func StateOf(node *corev1.Node) NodeState {
 		return BeingRemoved
 	case node.Spec.Unschedulable:
 		return Cordoned
-	case ReadyCondition(node).Status == corev1.ConditionTrue:
+	case kubestatus.ReadyCondition(node).Status == corev1.ConditionTrue:
 		return Ready
 	}
 	return NotReady
-}
-
-// ReadyCondition returns the zero condition if the kubelet has not reported yet.
-func ReadyCondition(node *corev1.Node) corev1.NodeCondition {
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition
-		}
-	}
-	return corev1.NodeCondition{}
 }
 
 // IsVirtual reports whether a Node has no machine on which an agent could run.

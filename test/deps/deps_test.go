@@ -96,6 +96,15 @@ func TestPackagesInUse(t *testing.T) {
 	}
 }
 
+// make deploy may run on other systems than Linux, so none of its packages makes system calls of its own.
+func TestDeployNeedsNoLinux(t *testing.T) {
+	for _, p := range list(t, "-deps", module+"cmd/deploy") {
+		if strings.HasPrefix(p.ImportPath, module) && slices.Contains(p.Imports, "golang.org/x/sys/unix") {
+			t.Errorf("cmd/deploy needs %s, which imports package unix", p.ImportPath)
+		}
+	}
+}
+
 // Every package says what it is, and none has a name that says nothing.
 func TestPackageDocs(t *testing.T) {
 	for _, p := range list(t, module+"...") {

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // stage is where a pod is on its way to running.
@@ -72,7 +72,7 @@ func findCondition(pod *corev1.Pod, name corev1.PodConditionType) *corev1.PodCon
 }
 
 func findFailedPull(pod *corev1.Pod) *corev1.ContainerStatus {
-	return findWaitingFunc(pod, kube.IsDownloadFailure)
+	return findWaitingFunc(pod, kubestatus.IsDownloadFailure)
 }
 
 // findWaiting returns the first container that waits for one of these reasons, or nil.

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
 )
@@ -157,7 +158,7 @@ func (p *waitingPod) mayWaitForNode() bool {
 }
 
 func (t *Tracker) hasJustBecomeReady(now time.Time) bool {
-	ready := kube.ReadyCondition(&t.node)
+	ready := kubestatus.ReadyCondition(&t.node)
 	return ready.Status == corev1.ConditionTrue && now.Sub(ready.LastTransitionTime.Time) < t.Patience
 }
 

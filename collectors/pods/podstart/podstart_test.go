@@ -19,7 +19,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/nodepods"
 	"github.com/grapevine-mesh/grapevine/test/try"
@@ -249,7 +249,7 @@ func TestBackoffKeepsTheError(t *testing.T) {
 	s := newScene(t)
 	pod := s.addPull("web", "429 Too Many Requests")
 	first := s.expect("critical registry")
-	*findFailedPull(pod).State.Waiting = corev1.ContainerStateWaiting{Reason: kube.PullBackOff, Message: `Back-off pulling image "web"`}
+	*findFailedPull(pod).State.Waiting = corev1.ContainerStateWaiting{Reason: kubestatus.PullBackOff, Message: `Back-off pulling image "web"`}
 	s.expect(first)
 }
 

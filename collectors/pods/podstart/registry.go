@@ -10,7 +10,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/containers"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // pullErrorOf is empty if the status has no error. Before Kubernetes 1.32 it has none during the backoff.
@@ -20,7 +20,7 @@ func pullErrorOf(pod *corev1.Pod) string {
 		return ""
 	}
 	waiting := container.State.Waiting
-	if waiting.Reason != kube.PullBackOff {
+	if waiting.Reason != kubestatus.PullBackOff {
 		return waiting.Message
 	}
 	_, message, _ := strings.Cut(waiting.Message, `": `)

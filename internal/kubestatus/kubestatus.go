@@ -1,6 +1,12 @@
-package kube
+// Package kubestatus reads the status of Nodes and pods. Unlike package kube, it also builds on systems other than
+// Linux, where make deploy may run.
+package kubestatus
 
-import "slices"
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
 
 // Reasons for which a container waits.
 const (
@@ -17,4 +23,14 @@ func IsPullFailure(reason string) bool {
 // IsDownloadFailure is true for those pull failures of which a registry can be the cause.
 func IsDownloadFailure(reason string) bool {
 	return reason == "ErrImagePull" || reason == PullBackOff || reason == "RegistryUnavailable"
+}
+
+// ReadyCondition returns the zero condition if the kubelet has not reported yet.
+func ReadyCondition(node *corev1.Node) corev1.NodeCondition {
+	for _, condition := range node.Status.Conditions {
+		if condition.Type == corev1.NodeReady {
+			return condition
+		}
+	}
+	return corev1.NodeCondition{}
 }
