@@ -24,11 +24,9 @@ func (r *run) explainPod(ctx context.Context, p *corev1.Pod) verdict {
 	defer cancel()
 	node := targetNode(p)
 	if !isScheduled(p) {
-		for _, c := range p.Status.Conditions {
-			if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-				// The scheduler works, and the node is full.
-				return verdictf(health.Warning, "the scheduler cannot fit the pod on %s: %s", node, text.Clip(c.Message, 300)).onNodes(node)
-			}
+		if c := kubestatus.PodCondition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
+			// The scheduler works, and the node is full.
+			return verdictf(health.Warning, "the scheduler cannot fit the pod on %s: %s", node, text.Clip(c.Message, 300)).onNodes(node)
 		}
 		return verdictf(health.Critical, "no scheduler has processed the pod %s/%s for %s", p.Namespace, p.Name, node)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 const (
@@ -53,7 +54,8 @@ func newObjects(api *kube.Client, namespaces []string) *objects {
 	o.pods.Selector = "spec.nodeName=,status.phase=Pending"
 	o.pods.OnChange = func(change watch.EventType, pod *corev1.Pod) {
 		wasScheduled := change == watch.Deleted
-		o.scheduler.noteWork(wasScheduled || scheduledCondition(pod).Reason == corev1.PodReasonUnschedulable)
+		fitsNowhere := kubestatus.PodCondition(pod, corev1.PodScheduled).Reason == corev1.PodReasonUnschedulable
+		o.scheduler.noteWork(wasScheduled || fitsNowhere)
 	}
 	o.deployments = newMirror("/apis/apps/v1/deployments", func(w *workload) (workload, bool) {
 		return *w, o.isSystem(w.Metadata.Namespace) || w.isUnseen()

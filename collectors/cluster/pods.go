@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
@@ -33,7 +34,7 @@ func summarizePod(pod *corev1.Pod) (waitingPod, bool) {
 	if isHeldBack || spec.SchedulerName != corev1.DefaultSchedulerName || pod.DeletionTimestamp != nil {
 		return summary, false
 	}
-	condition := scheduledCondition(pod)
+	condition := kubestatus.PodCondition(pod, corev1.PodScheduled)
 	if condition.Type == "" {
 		summary.isUnseen = true
 		// A pod also has no condition while the scheduler waits for its volume to be provisioned.
@@ -57,15 +58,6 @@ func summarizePod(pod *corev1.Pod) (waitingPod, bool) {
 }
 
 func hasClaim(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
-
-func scheduledCondition(pod *corev1.Pod) corev1.PodCondition {
-	for _, condition := range pod.Status.Conditions {
-		if condition.Type == corev1.PodScheduled {
-			return condition
-		}
-	}
-	return corev1.PodCondition{}
-}
 
 func isSelective(spec *corev1.PodSpec) bool {
 	for label, value := range spec.NodeSelector {

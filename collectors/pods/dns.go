@@ -8,6 +8,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // isDNSServer is false for DNS caches, which only serve their own node.
@@ -29,8 +30,6 @@ func (c *checker) reportDNS(r *check.Report, pods []*corev1.Pod) {
 }
 
 func isServing(pod *corev1.Pod) bool {
-	isReady := slices.ContainsFunc(pod.Status.Conditions, func(condition corev1.PodCondition) bool {
-		return condition.Type == corev1.PodReady && condition.Status == corev1.ConditionTrue
-	})
+	isReady := kubestatus.PodCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 	return isReady && pod.DeletionTimestamp == nil
 }

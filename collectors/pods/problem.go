@@ -38,13 +38,11 @@ func judgePod(now time.Time, pod *corev1.Pod, lastError string, notReady check.L
 	state := waiting
 	since := pod.CreationTimestamp.Time
 	message := ""
-	for _, condition := range pod.Status.Conditions {
-		if condition.Type == corev1.PodReady {
-			since = condition.LastTransitionTime.Time
-			message = cmp.Or(lastError, describeCreation(pod), condition.Message)
-			if condition.Status == corev1.ConditionTrue {
-				state = ready
-			}
+	if condition := kubestatus.PodCondition(pod, corev1.PodReady); condition.Type != "" {
+		since = condition.LastTransitionTime.Time
+		message = cmp.Or(lastError, describeCreation(pod), condition.Message)
+		if condition.Status == corev1.ConditionTrue {
+			state = ready
 		}
 	}
 

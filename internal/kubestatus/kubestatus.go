@@ -34,3 +34,13 @@ func ReadyCondition(node *corev1.Node) corev1.NodeCondition {
 	}
 	return corev1.NodeCondition{}
 }
+
+// PodCondition returns the zero condition if a pod does not have it.
+func PodCondition(pod *corev1.Pod, name corev1.PodConditionType) corev1.PodCondition {
+	for _, condition := range pod.Status.Conditions {
+		if condition.Type == name {
+			return condition
+		}
+	}
+	return corev1.PodCondition{}
+}

@@ -50,7 +50,7 @@ func isRefused(pod *corev1.Pod) bool {
 }
 
 func isCreating(pod *corev1.Pod) bool {
-	if sandbox := findCondition(pod, corev1.PodReadyToStartContainers); sandbox != nil {
+	if sandbox := kubestatus.PodCondition(pod, corev1.PodReadyToStartContainers); sandbox.Type != "" {
 		return sandbox.Status == corev1.ConditionFalse
 	}
 	// Kubernetes before 1.29 does not have the condition.
@@ -60,15 +60,6 @@ func isCreating(pod *corev1.Pod) bool {
 func hasNoStatus(pod *corev1.Pod) bool {
 	_, isStatic := pod.Annotations[corev1.MirrorPodAnnotationKey]
 	return pod.Status.Phase == corev1.PodPending && pod.Status.StartTime == nil && len(pod.Status.ContainerStatuses) == 0 && !isStatic
-}
-
-func findCondition(pod *corev1.Pod, name corev1.PodConditionType) *corev1.PodCondition {
-	for i := range pod.Status.Conditions {
-		if pod.Status.Conditions[i].Type == name {
-			return &pod.Status.Conditions[i]
-		}
-	}
-	return nil
 }
 
 func findFailedPull(pod *corev1.Pod) *corev1.ContainerStatus {
@@ -93,10 +84,10 @@ func findWaitingFunc(pod *corev1.Pod, matches func(reason string) bool) *corev1.
 
 // waitingSince returns when the pod last made progress.
 func waitingSince(pod *corev1.Pod) time.Time {
-	if sandbox := findCondition(pod, corev1.PodReadyToStartContainers); sandbox != nil {
+	if sandbox := kubestatus.PodCondition(pod, corev1.PodReadyToStartContainers); sandbox.Type != "" {
 		return sandbox.LastTransitionTime.Time
 	}
-	if scheduled := findCondition(pod, corev1.PodScheduled); scheduled != nil {
+	if scheduled := kubestatus.PodCondition(pod, corev1.PodScheduled); scheduled.Type != "" {
 		return scheduled.LastTransitionTime.Time
 	}
 	return pod.CreationTimestamp.Time
