@@ -112,7 +112,7 @@ func (f Files) startedWith(program string, names []string) (settings map[string]
 		process := running[0]
 		settings := process.pathsOnNode(process.settings("", names))
 		f.Seen.add(program, seenService{Service: process.service, Settings: settings})
-		return settings, true
+		return maps.Clone(settings), true
 	}
 	seen, isKnown := f.Seen.get(program)
 	if !isKnown || !f.exists(enabledUnit(seen.Service)) {

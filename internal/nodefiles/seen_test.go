@@ -97,3 +97,22 @@ func TestServicesThatCannotBeRead(t *testing.T) {
 		}
 	}
 }
+
+// StaticPod removes a flag from its result if the configuration file cannot be read. Save may read what is
+// remembered at the same time.
+func TestRememberedFlagsStayAsTheyAre(t *testing.T) {
+	args := []string{"kube-scheduler", "--leader-elect=true", "--config=/etc/missing.yaml"}
+	node := newNode(t, process("kube-scheduler", "0::/system.slice/kube-scheduler.service", args, nil))
+	var err error
+	node.Seen, err = LoadSeen(filepath.Join(t.TempDir(), "services.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	instance, err := node.StaticPod("kube-scheduler")
+	if err != nil || instance.Flags["leader-elect"] != "" {
+		t.Fatalf("got %+v, %v", instance, err)
+	}
+	if seen, _ := node.Seen.get("kube-scheduler"); seen.Settings["leader-elect"] != "true" {
+		t.Errorf("remembered: %+v", seen)
+	}
+}
