@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -21,34 +20,6 @@ func findMainPart(c *clusterState, p *problem) *problem {
 		}
 	}
 	return nil
-}
-
-// findOwnCheck explains the pod of a control plane component by what the check of that component finds, which says more.
-func findOwnCheck(c *clusterState, p *problem) *problem {
-	if p.component == "" {
-		return nil
-	}
-	return c.followBlame(p, fault.Suspect{Fault: p.component, Where: p.Node})
-}
-
-// findCheckOfService explains failed units by the checks of their programs, if each has one that finds it stopped. So a
-// kubelet that exits at each start remains one cause, whichever check notices it first.
-func findCheckOfService(c *clusterState, p *problem) (first *problem) {
-	if p.Form != fault.FailedService {
-		return nil
-	}
-	isStopped := func(own *problem) bool {
-		return own.Node == p.Node && own.Status == health.Critical && own.Form == fault.NotRunning && !own.standsForOthers
-	}
-	for _, unit := range p.Names.Units() {
-		suspects := c.suspectsOn(p.Node, role{fault: fault.OfUnit(unit)})
-		i := slices.IndexFunc(suspects, isStopped)
-		if i < 0 {
-			return nil
-		}
-		first = cmp.Or(first, suspects[i])
-	}
-	return first
 }
 
 // findBlamed follows what the check says: an API server that cannot reach etcd follows from etcd.

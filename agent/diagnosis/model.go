@@ -43,9 +43,8 @@ func newModel() model {
 		},
 		leads: []rule[lead]{
 			{"one program", findMainPart},
-			{"own check", findOwnCheck},
+			{"same thing", findOriginal},
 			{"unusable member", findUnusableMember},
-			{"own service", findCheckOfService},
 			{"blamed", findBlamed},
 			{"last server", findLastServer},
 			{"same node", findOnSameNode},
@@ -57,7 +56,6 @@ func newModel() model {
 		vetoes: []rule[veto]{
 			{"harmless", isHarmless},
 			{"same fault", isSameFault},
-			{"same program", isServiceWithCheck},
 			{"announced", isOnlyAway},
 			{"missing agent", isOnlyAgent},
 			{"other etcd", isOtherEtcd},
@@ -78,7 +76,6 @@ func newModel() model {
 			{"chain in time", skipLateLinks},
 			{"lost quorum", addLostQuorum},
 			{"one per node", joinOnNode},
-			{"named webhook", nameAfterWebhook},
 			{"different reasons", splitByReason},
 			{"not over", forgetPresentCauses},
 		},

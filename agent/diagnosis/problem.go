@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
@@ -28,6 +27,8 @@ type problem struct {
 	mainPart fault.Name
 	// component is the fault of a control plane component, if the problem is about its pod.
 	component fault.Name
+	// original is what another check reports of the same thing; usually nil.
+	original *problem
 
 	reported  bool      // a node reports it; the others are conclusions
 	harmless  bool      // it announces harm and does none yet
@@ -41,7 +42,8 @@ type problem struct {
 // newProblem returns a problem with all that follows from its result alone.
 func (e *Engine) newProblem(result *Problem) *problem {
 	p := &problem{Problem: *result, nodes: []string{result.Node}}
-	if p.component = e.componentOf(result); p.component != "" {
+	if whole := e.faultOf(result).whole; p.isSameAs(whole) {
+		p.component = whole
 		p.Breaks = []fault.Name{fault.Nothing} // the check of the component says whether it works
 	}
 	p.fault = e.faultOf(&p.Problem)
@@ -66,20 +68,6 @@ func idOfEach(id, subject string) string { return id + " " + withoutHashes(subje
 
 // faultName returns the kind of the problem. Most checks find one kind, which has their name.
 func (p *Problem) faultName() fault.Name { return cmp.Or(p.Fault, fault.Name(p.Check)) }
-
-// componentOf returns the fault of a control plane component if p is about its pod, and not about a proxy in front of it.
-// A pod that cannot start its container is left out: it is the reason why the component does not answer.
-func (e *Engine) componentOf(p *Problem) fault.Name {
-	if p.faultName() != fault.Pods || len(p.Breaks) == 0 || p.Form == fault.NeverRan {
-		return ""
-	}
-	_, pod, _ := strings.Cut(p.Subject, "/")
-	isComponent := strings.HasPrefix(pod, "etcd") || strings.HasPrefix(pod, "kube-")
-	if f := e.faults[p.Breaks[0]]; isComponent && f != nil && f.RunsOn != fault.AllNodes {
-		return f.Name
-	}
-	return ""
-}
 
 // namesReason reports whether the form of p says why it fails.
 func (p *problem) namesReason() bool { return slices.Contains(p.fault.Reasons, p.Form) }

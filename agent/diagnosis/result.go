@@ -6,14 +6,12 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
-// CompleteLegacy completes the problems of a status that version 0.1.0 or 0.2.0 has saved.
+// CompleteLegacy completes the problems of a status that an earlier version has saved.
 func (s *Status) CompleteLegacy() {
 	for i := range s.Problems {
-		if p := &s.Problems[i]; p.Summary == "" {
-			r := p.toResult()
-			r.CompleteLegacy(p.Node, s.Time)
-			p.setResult(&r)
-		}
+		r := s.Problems[i].toResult()
+		r.CompleteLegacy(s.Problems[i].Node, s.Time)
+		s.Problems[i].setResult(&r)
 	}
 }
 
@@ -30,7 +28,7 @@ func (p *Problem) setResult(r *health.Result) {
 		Node: p.Node, AgeSeconds: p.AgeSeconds, Followed: p.Followed,
 		Check: r.Check, Subject: r.Subject, Status: r.Status,
 		Reason: r.Reason, Summary: r.Summary, Details: r.Details, Log: r.Log, Names: r.Names,
-		Fault: r.Fault, Form: r.Form, Blames: r.Blames, RulesOut: r.RulesOut, Breaks: r.Breaks, Exhausted: r.Exhausted,
+		Fault: r.Fault, Form: r.Form, Blames: r.Blames, RulesOut: r.RulesOut, SameAs: r.SameAs, Breaks: r.Breaks, Exhausted: r.Exhausted,
 		Since: r.Since, Began: r.Began, Harm: r.Harm,
 	}
 	if e := r.Evidence; e.Unit != "" && finite(e.Value) && finite(e.Threshold) {
@@ -42,7 +40,7 @@ func (p *Problem) toResult() health.Result {
 	r := health.Result{
 		Check: p.Check, Subject: p.Subject, Status: p.Status,
 		Reason: p.Reason, Summary: p.Summary, Details: p.Details, Log: p.Log, Names: p.Names,
-		Fault: p.Fault, Form: p.Form, Blames: p.Blames, RulesOut: p.RulesOut, Breaks: p.Breaks, Exhausted: p.Exhausted,
+		Fault: p.Fault, Form: p.Form, Blames: p.Blames, RulesOut: p.RulesOut, SameAs: p.SameAs, Breaks: p.Breaks, Exhausted: p.Exhausted,
 		Since: p.Since, Began: p.Began, Harm: p.Harm,
 	}
 	if p.Evidence != nil {

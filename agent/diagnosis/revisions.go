@@ -99,16 +99,6 @@ func joinOnNode(c *clusterState) {
 	}
 }
 
-// nameAfterWebhook gives a smoke test that a webhook has blocked the ID of that webhook. The webhook's own check may
-// find it a minute later, and then continues the same incident.
-func nameAfterWebhook(c *clusterState) {
-	for _, p := range c.problems {
-		if webhook := p.Names[fault.WebhookBlank]; p.cause == nil && p.Form == fault.Webhook && webhook != "" {
-			p.id = idOfEach(string(fault.Admission), webhook)
-		}
-	}
-}
-
 // reason is a thing that is wrong in one of its forms.
 type reason struct {
 	id   string

@@ -25,7 +25,7 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 critical cri socket
 		0s n1 critical kubelet healthz`,
 		"kubelet n1 (cri n1)"},
-	{"own check", `
+	{"same thing", `
 		0s n1 critical scheduler healthz
 		0s n1 critical kubelet healthz
 		1m n1 critical pods kube-system/kube-scheduler-n1 breaks=scheduler`,
@@ -38,7 +38,7 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 warning etcd-quorum members blames=etcd@n3
 		1m n3 critical etcd-split member form=separate-cluster`,
 		"etcd-split n3 (etcd-quorum n1)"},
-	{"own service", `
+	{"same thing", `
 		0s  n1 critical kubelet healthz form=not-running
 		30s n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,
 		"kubelet n1 (system n1)"},
@@ -88,7 +88,7 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 critical disk /a
 		1m n1 critical disk /b`,
 		"disk n1, disk n1"},
-	{"same program", `
+	{"same thing", `
 		0s n1 critical system units form=failed-service breaks=cri unit=containerd.service
 		5s n1 critical cri socket form=not-running
 		0s n2 critical system proxy form=failed-service breaks=apiserver unit=haproxy.service
@@ -182,10 +182,6 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 warning kernel jbd2
 		1m n1 warning kernel kworker`,
 		"kernel n1"},
-	{"named webhook", `
-		0s n1 critical smoke admit form=webhook webhook=policy
-		0s n2 critical smoke start`,
-		"smoke n1, smoke n2"},
 	{"different reasons", `
 		0s n1,n3 critical cri socket form=not-running
 		1m n2 critical cri socket form=no-pod-image`,

@@ -95,6 +95,7 @@ func (e *Engine) survey(s *Status) *clusterState {
 		}
 	}
 	slices.SortFunc(c.problems, compareCandidates)
+	c.matchOriginals()
 	for _, p := range c.problems {
 		c.findSite(p)
 	}

@@ -12,7 +12,7 @@ const enoughNodes = 10
 
 // addSuspect lists p as what it is, and as what it breaks or, if that is not known, by its level.
 func (c *clusterState) addSuspect(p *problem) {
-	if p.Status == health.Unknown {
+	if p.Status == health.Unknown || p.original != nil {
 		return // neither proof nor cause
 	}
 	name := p.fault.Name

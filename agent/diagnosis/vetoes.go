@@ -38,9 +38,6 @@ func isSameFault(_ *clusterState, l link) bool {
 	return effect.Form == suspect.Form // a network that leads to another node explains one that is cut off
 }
 
-// isServiceWithCheck rejects a failed unit that only repeats what the check of its program says.
-func isServiceWithCheck(c *clusterState, l link) bool { return findCheckOfService(c, l.suspect) != nil }
-
 // isOnlyAgent rejects a missing agent as the cause of anything but the probes that it does not answer. etcd does not
 // need the agent of its node.
 func isOnlyAgent(_ *clusterState, l link) bool {

@@ -31,6 +31,7 @@ type Finding struct {
 	log       *health.LogLine
 	kind      *fault.Kind // of Fault
 	names     fault.Names
+	sameAs    []fault.Suspect
 }
 
 // summaryEnd marks the end of the summary while values are inserted. Unicode reserves it for such internal use.
@@ -73,6 +74,12 @@ func (f *Finding) Blames(name fault.Name, where ...string) *Finding {
 // RulesOut says what does not explain the finding, as the check has seen.
 func (f *Finding) RulesOut(name fault.Name) *Finding {
 	return f.set(func() { f.RuledOut = append(f.RuledOut, name) })
+}
+
+// SameAs says that another check reports the same thing as this fault, if it notices it. Both are then one incident.
+// The subject is that of the other check. Without it, the other check must run on this node.
+func (f *Finding) SameAs(name fault.Name, subject ...string) *Finding {
+	return f.set(func() { f.sameAs = append(f.sameAs, fault.Suspect{Fault: name, Where: strings.Join(subject, " ")}) })
 }
 
 // Breaks says which faults follow from the finding on this node: those of the program that was

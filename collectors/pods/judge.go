@@ -62,7 +62,12 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 		if problem != nil && count[bad] <= maxListed {
 			badPod.Set(r, 1, pod.Namespace, pod.Name, problem.reason)
 			name := pod.Namespace + "/" + pod.Name
-			finding := problem.addTo(r.About(name, "pod "+name).Breaks(fault.BrokenBy(c.programOf(pod))))
+			program := c.programOf(pod)
+			finding := problem.addTo(r.About(name, "pod "+name).Breaks(fault.BrokenBy(program)))
+			// A pod that has never run is not the same, but the reason why the component does not answer.
+			if component := fault.ComponentOf(program); component != "" && finding.Form != fault.NeverRan {
+				finding.SameAs(component)
+			}
 			if cause != "" {
 				finding.Blames(cause, c.nodeName)
 			}

@@ -66,13 +66,24 @@ func BrokenByUnits(units []string) (broken []Name) {
 	return broken
 }
 
-// OfUnit returns the fault of the program that a unit runs. A proxy in front of the API servers has none.
-func OfUnit(unit string) Name {
-	program := addon.OfUnit(unit)
-	if program.Provides == addon.APIAccess {
-		return Nothing
+// ComponentOf returns the fault that the check of a core program reports when that does not run. It is empty for add-ons,
+// such as a proxy in front of the API servers.
+func ComponentOf(program *addon.Addon) Name {
+	if slices.Contains(addon.All, program) {
+		return ""
 	}
-	return BrokenBy(program)
+	return ofFunction[program.Provides]
+}
+
+// ComponentsOfUnits returns the ComponentOf of each unit, or nil if one of them has none.
+func ComponentsOfUnits(units []string) (faults []Name) {
+	for _, unit := range units {
+		faults = append(faults, ComponentOf(addon.OfUnit(unit)))
+	}
+	if slices.Contains(faults, "") {
+		return nil
+	}
+	return faults
 }
 
 // StoppedBy returns the faults that follow when a task or a CPU hangs in the kernel.

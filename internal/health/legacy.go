@@ -14,12 +14,40 @@ import (
 // This is the only file that reads the sentences of results. They are those of versions 0.1.0 and 0.2.0,
 // so nothing here changes when a check is reworded.
 
-// CompleteLegacy adds the fields that a problem from version 0.1.0 or 0.2.0 has only in its Reason. node has reported it.
-// Problems from later versions have a Summary, and stay as they are.
+// CompleteLegacy adds the fields that a problem from an earlier version lacks. node has reported it.
 func (r *Result) CompleteLegacy(node string, now time.Time) {
-	if r.Summary != "" || r.Status == OK {
+	if r.Status == OK {
 		return
 	}
+	if r.Summary == "" {
+		r.readSentence(node, now)
+	}
+	if len(r.SameAs) == 0 {
+		r.SameAs = r.legacySameAs()
+	}
+}
+
+var staticPod = regexp.MustCompile(`/(?:kube-)?(etcd|apiserver|scheduler|controller-manager)\b`)
+
+// legacySameAs infers what versions up to 0.3.0 do not say.
+func (r *Result) legacySameAs() (same []fault.Suspect) {
+	switch {
+	case r.Form == fault.Webhook:
+		return []fault.Suspect{{Fault: fault.Admission, Where: r.Names[fault.WebhookBlank]}}
+	case r.Form == fault.FailedService:
+		for _, component := range fault.ComponentsOfUnits(r.Names.Units()) {
+			same = append(same, fault.Suspect{Fault: component})
+		}
+	case r.Check == string(fault.Pods) && r.Form != fault.NeverRan:
+		if match := staticPod.FindStringSubmatch(r.Subject); match != nil && slices.Contains(r.Breaks, fault.Name(match[1])) {
+			return []fault.Suspect{{Fault: fault.Name(match[1])}}
+		}
+	}
+	return same
+}
+
+// readSentence adds the fields that a problem from version 0.1.0 or 0.2.0 has only in its Reason.
+func (r *Result) readSentence(node string, now time.Time) {
 	r.SetReason(r.Reason, legacyDetailsAt(r.Reason))
 	r.Exhausted = r.legacyExhausted()
 	if r.Form == "" {

@@ -33,7 +33,7 @@ check: "disk" subject: "/" status: 2 reason: "disk / is full: 0 bytes" details_a
 value: 1 threshold: 0.9 unit: "ratio" fault: "full-disk" form: "no-inodes" exhausted: true
 blames: "pods n2" rules_out: "device" breaks: "etcd"
 observed_ms: 1000 since_ms: 2000 began_ms: 3000 harm_ms: 4000
-log { source: "etcd" age_ms: 5000 text: "no space" fatal: true } names: "UNIT=etcd"`
+log { source: "etcd" age_ms: 5000 text: "no space" fatal: true } names: "UNIT=etcd" same_as: "admission policy"`
 
 func compareFrame(t *testing.T, file *prototest.File, signer *credentials.Credentials) {
 	t.Helper()
@@ -43,6 +43,7 @@ func compareFrame(t *testing.T, file *prototest.File, signer *credentials.Creden
 		Check: "disk", Subject: "/", Status: health.Critical,
 		Evidence: health.Evidence{Value: 1, Threshold: 0.9, Unit: "ratio"}, Fault: fault.FullDisk, Form: fault.NoInodes, Exhausted: true,
 		Blames: []fault.Suspect{{Fault: fault.Pods, Where: "n2"}}, RulesOut: []fault.Name{fault.Device}, Breaks: []fault.Name{fault.Etcd},
+		SameAs:   []fault.Suspect{{Fault: fault.Admission, Where: "policy"}},
 		Observed: ago(1), Since: ago(2), Began: ago(3), Harm: ago(4),
 		Log: &health.LogLine{Source: "etcd", Time: ago(5), Text: "no space", Fatal: true}, Names: fault.Names{fault.UnitBlank: "etcd"},
 	}
