@@ -147,8 +147,3 @@ func (c *clusterState) memberInForm(p *problem, nodes []string, forms ...fault.F
 	}
 	return nil
 }
-
-// judgeLearner makes a cause of a learner that stays: nothing else has to fail for that, and it needs an operator.
-func judgeLearner(_ *clusterState, g *Group) decision {
-	return isCause.when(g.problems[0].fault.Name == fault.EtcdLearner)
-}

@@ -91,8 +91,7 @@ func newModel() model {
 			{"not needed", judgeUnneeded},
 			{"critical", judgeCritical},
 			{"has effects", judgeByEffects},
-			{"learner", judgeLearner},
-			{"low level", judgeByLevel},
+			{"needs action", judgeWarning},
 			{"widespread", judgeByReach},
 		},
 	}

@@ -226,10 +226,10 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 warning kubelet healthz
 		1m n1 warning lease node`,
 		"kubelet n1 (lease n1)"},
-	{"learner", `
+	{"needs action", `
 		0s n3 warning etcd-learner member`,
 		"etcd-learner n3"},
-	{"low level", `
+	{"needs action", `
 		0s n1 warning full-disk /data breaks=nothing
 		0s n2 warning certificates ca.crt breaks=nothing`,
 		"full-disk n1, ? certificates n2"},

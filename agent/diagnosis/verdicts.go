@@ -63,13 +63,13 @@ func judgeCritical(_ *clusterState, g *Group) decision {
 
 func judgeByEffects(_ *clusterState, g *Group) decision { return isCause.when(len(g.Effects) > 0) }
 
-// judgeByLevel makes a cause of a warning about a node or the network, if it does harm or needs action before it does,
-// as a disk that fills up. On higher levels a warning is usually the effect of something unknown.
-func judgeByLevel(_ *clusterState, g *Group) decision {
-	first := g.problems[0]
-	fillsUp := first.fault.Name == fault.FullDisk && g.Status == health.Warning
-	needsAction := g.doesHarm() || fillsUp
-	return isCause.when(needsAction && first.fault.Level <= fault.Network)
+// judgeWarning makes a cause of a warning that needs action before it does harm, or that harms a node or the network.
+// On higher levels a warning is usually the effect of something unknown.
+func judgeWarning(_ *clusterState, g *Group) decision {
+	kind := g.problems[0].fault
+	isUrgent := kind.NeedsAction && g.Status == health.Warning
+	harmsLowLevel := kind.Level <= fault.Network && g.doesHarm()
+	return isCause.when(isUrgent || harmsLowLevel)
 }
 
 // judgeByReach makes a cause of a warning that many nodes have about a shared service, if there is no better one.

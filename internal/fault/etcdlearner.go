@@ -8,13 +8,14 @@ const NotPromoted Form = "not-promoted"
 
 // EtcdLearnerKind declares EtcdLearner. A learner rejects the commands, so the diagnosis gives the steps a node with a voter.
 var EtcdLearnerKind = &Kind{
-	Name:      EtcdLearner,
-	Title:     "An etcd member stays a learner",
-	Area:      ControlPlaneArea,
-	Level:     Cluster,
-	RunsOn:    EtcdNodes,
-	Reasons:   []Form{NotPromoted},
-	ChangedBy: []Thing{Machine},
+	Name:        EtcdLearner,
+	Title:       "An etcd member stays a learner",
+	Area:        ControlPlaneArea,
+	Level:       Cluster,
+	NeedsAction: true,
+	RunsOn:      EtcdNodes,
+	Reasons:     []Form{NotPromoted},
+	ChangedBy:   []Thing{Machine},
 	Steps: []Step{
 		{On: OneFaultyNode, Text: "Promote the etcd learner", Command: "{etcdctl} member promote MEMBER"},
 		{Text: "A learner can only be promoted when it is in sync with the leader. If it stays behind, check its disk and its connection to the other members"},

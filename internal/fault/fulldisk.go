@@ -15,6 +15,7 @@ var FullDiskKind = &Kind{
 	Title:       "A file system is full",
 	Area:        NodeArea,
 	Level:       Ground,
+	NeedsAction: true,
 	Each:        true,
 	Early:       true,
 	ChangedBy:   []Thing{Machine},
