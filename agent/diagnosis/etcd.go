@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -116,34 +115,4 @@ func (c *clusterState) etcdOf(p *problem) *Etcd {
 func isOtherEtcd(_ *clusterState, l link) bool {
 	areOfEtcd := l.effect.fault.RunsOn == fault.EtcdNodes && l.suspect.fault.RunsOn == fault.EtcdNodes
 	return areOfEtcd && l.effect.etcdPurpose() != l.suspect.etcdPurpose()
-}
-
-// findUnusableMember explains a problem by a member of etcd that responds, but is a learner or in a separate cluster. Both
-// are reported only after a delay, so the order in time says nothing.
-func findUnusableMember(c *clusterState, p *problem) *problem {
-	switch p.fault.Name {
-	case fault.APIServer:
-		if p.Status != health.Critical || p.isLoadBalancer() {
-			return nil
-		}
-		return c.memberInForm(p, []string{cmp.Or(c.nodeOfSubject(p), p.site)}, fault.SeparateCluster, fault.NotPromoted)
-	case fault.EtcdQuorum: // the other members still list it
-		return c.memberInForm(p, c.blamedNodes(p, fault.Etcd), fault.SeparateCluster)
-	}
-	return nil
-}
-
-func (p *problem) isUnusableMember() bool {
-	return p.Form == fault.SeparateCluster || p.Form == fault.NotPromoted
-}
-
-func (c *clusterState) memberInForm(p *problem, nodes []string, forms ...fault.Form) *problem {
-	for _, node := range nodes {
-		for _, member := range slices.Concat(c.suspectsOn(node, role{fault: fault.EtcdSplit}), c.suspectsOn(node, role{fault: fault.EtcdLearner})) {
-			if slices.Contains(forms, member.Form) && !isOtherEtcd(c, link{effect: p, suspect: member}) {
-				return member
-			}
-		}
-	}
-	return nil
 }

@@ -53,3 +53,22 @@ func TestLearnerIsPromotedOnAnotherNode(t *testing.T) {
 		t.Errorf("on Talos: %+v", steps)
 	}
 }
+
+// A learner and a member of a separate cluster respond, and are reported only after a delay.
+func TestMemberThatServesNoClient(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"the other members still list it": {`
+			0s n1 warning etcd-quorum members blames=etcd@n3
+			1m n3 critical etcd-split member form=separate-cluster`,
+			"etcd-split n3 (etcd-quorum n1)"},
+		"its API server blames etcd": {`
+			0s n3 critical apiserver n3:6443 form=lost-etcd blames=etcd
+			0s n3 critical scheduler healthz
+			5m n3 warning etcd-learner member form=not-promoted`,
+			"etcd-learner n3 (apiserver n3 (scheduler n3))"},
+		"another API server does not use it": {`
+			0s n3 warning etcd-learner member form=not-promoted
+			1m n1 critical apiserver n1:6443 form=not-running`,
+			"apiserver n1, etcd-learner n3"},
+	})
+}

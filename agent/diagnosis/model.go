@@ -44,7 +44,6 @@ func newModel() model {
 		leads: []rule[lead]{
 			{"one program", findMainPart},
 			{"same thing", findOriginal},
-			{"unusable member", findUnusableMember},
 			{"blamed", findBlamed},
 			{"last server", findLastServer},
 			{"same node", findOnSameNode},

@@ -99,3 +99,15 @@ func outlineGroup(g diagnosis.Group) string {
 	}
 	return text
 }
+
+// outlined is the lines of an example, and the outline that is wanted.
+type outlined struct{ lines, want string }
+
+func expectOutlines(t *testing.T, cases map[string]outlined) {
+	t.Helper()
+	for name, c := range cases {
+		if got := outline(prepared.Fresh(), parseExample(t, c.lines)); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

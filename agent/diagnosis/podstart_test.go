@@ -1,14 +1,9 @@
 package diagnosis_test
 
-import (
-	"testing"
-
-	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/collectors"
-)
+import "testing"
 
 func TestPodsThatDoNotStart(t *testing.T) {
-	for name, c := range map[string]struct{ lines, want string }{
+	expectOutlines(t, map[string]outlined{
 		"an old manifest": {`
 			0s  n1 critical scheduler healthz form=not-running
 			30s n1 critical pods kube-system/kube-scheduler-n1 form=never-ran breaks=scheduler`,
@@ -42,9 +37,5 @@ func TestPodsThatDoNotStart(t *testing.T) {
 			30s n1,n2 critical registry images.example breaks=registry
 			1m  n2    critical kubelet healthz`,
 			"registry n1 n2 (pods n1), kubelet n2"},
-	} {
-		if got := outline(diagnosis.New(collectors.Faults()), parseExample(t, c.lines)); got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
-	}
+	})
 }

@@ -79,7 +79,7 @@ func (p *problem) adopt(cause *problem) {
 func skipLateLinks(c *clusterState) {
 	for _, p := range c.problems {
 		for above := p.cause; above != nil; above = above.cause {
-			if above.beganClearlyAfter(p) && !above.isUnusableMember() {
+			if above.beganClearlyAfter(p) {
 				p.cause = above.cause
 				p.guessed = true
 			}

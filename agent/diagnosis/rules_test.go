@@ -30,14 +30,10 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 critical kubelet healthz
 		1m n1 critical pods kube-system/kube-scheduler-n1 breaks=scheduler`,
 		"kubelet n1, scheduler n1 (pods n1)"},
-	{"unusable member", `
+	{"warning", `
 		0s n3 critical apiserver n3:6443 form=not-running
 		5m n3 warning etcd-learner member form=not-promoted`,
 		"etcd-learner n3 (apiserver n3)"},
-	{"unusable member", `
-		0s n1 warning etcd-quorum members blames=etcd@n3
-		1m n3 critical etcd-split member form=separate-cluster`,
-		"etcd-split n3 (etcd-quorum n1)"},
 	{"same thing", `
 		0s  n1 critical kubelet healthz form=not-running
 		30s n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,

@@ -21,6 +21,8 @@ var APIServerKind = &Kind{
 	Level:  Cluster,
 	RunsOn: ControlPlaneNodes,
 	Uses: []Use{
+		{Fault: EtcdSplit},
+		{Fault: EtcdLearner},
 		{Fault: HostNetwork},
 		{Fault: FullDisk},
 		{Fault: Docker},

@@ -12,6 +12,7 @@ var EtcdLearnerKind = &Kind{
 	Title:       "An etcd member stays a learner",
 	Area:        ControlPlaneArea,
 	Level:       Cluster,
+	Late:        true,
 	NeedsAction: true,
 	RunsOn:      EtcdNodes,
 	Reasons:     []Form{NotPromoted},

@@ -10,7 +10,7 @@ var EtcdQuorumKind = &Kind{
 	Area:      ControlPlaneArea,
 	Level:     Cluster,
 	RunsOn:    EtcdNodes,
-	Uses:      []Use{{Fault: Etcd, AnyNode: true}},
+	Uses:      []Use{{Fault: EtcdSplit}, {Fault: Etcd, AnyNode: true}},
 	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which members etcd knows", Command: "{etcdctl} member list -w table"},

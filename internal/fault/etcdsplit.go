@@ -12,6 +12,7 @@ var EtcdSplitKind = &Kind{
 	Title:     "The members of etcd form separate clusters",
 	Area:      ControlPlaneArea,
 	Level:     Cluster,
+	Late:      true,
 	RunsOn:    EtcdNodes,
 	Reasons:   []Form{SeparateCluster},
 	ChangedBy: []Thing{Machine},
