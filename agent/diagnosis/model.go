@@ -66,7 +66,6 @@ func newModel() model {
 			{"too mild", isTooMild},
 			{"own reason", hasOwnReason},
 			{"coincidence", isCoincidence},
-			{"asking node", isOnlyOnAskingNode},
 			{"reversed", isReversed},
 		},
 		revisions: []rule[revision]{

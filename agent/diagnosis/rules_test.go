@@ -146,10 +146,6 @@ var examples = []struct{ rule, lines, want string }{
 		0s n1 critical clock peers
 		1m n1,n2,n3 critical kubelet healthz`,
 		"kubelet n1 n2 n3, clock n1"},
-	{"asking node", `
-		0s n1 critical disk /data
-		1m n1 critical aggregated-api v1.example.org`,
-		"disk n1, aggregated-api n1"},
 	{"reversed", `
 		0s n1 critical pods kube-system/kube-proxy form=crashes breaks=service
 		0s n1 critical service kube-proxy`,

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 // maxSuspects of one kind are looked at in one place, so that time grows linearly with the number of problems.
@@ -87,6 +88,8 @@ func (c *clusterState) suspectsOn(node string, r role) []*problem { return c.sus
 // nodesBehind returns the nodes that p is about, with those that it does not name.
 func (c *clusterState) nodesBehind(p *problem) []string {
 	switch {
+	case p.fault.ClusterWide && p.Status != health.Unknown:
+		return p.nodes[1:] // a full disk of the node that has asked does not explain that pods fit on no node
 	case p.isLoadBalancer():
 		return append(slices.Clip(p.nodes), c.controlPlane...)
 	case p.fault.Name == fault.Elections:

@@ -128,15 +128,6 @@ func isCoincidence(c *clusterState, l link) bool {
 	return isLocal && isAlone && l.via.role.kind != breaksFault && len(c.sites[l.effect.fault.Name]) == severalNodes
 }
 
-// isOnlyOnAskingNode rejects a fault of the node that happens to report a problem of the whole cluster. Its full disk does not
-// explain that pods fit on no node.
-func isOnlyOnAskingNode(c *clusterState, l link) bool {
-	if !l.effect.fault.ClusterWide || l.effect.Status == health.Unknown || l.suspect.site != l.effect.Node {
-		return false
-	}
-	return !l.via.anyNode || !slices.Contains(c.suspectsOn(anyNode, l.via.role), l.suspect)
-}
-
 // isReversed rejects a suspect that follows from the effect: it blames the effect, is a lesser part of the same program, or
 // needs what the effect breaks. The pod of kube-proxy does not crash because Services fail.
 func isReversed(c *clusterState, l link) bool {

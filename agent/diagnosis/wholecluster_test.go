@@ -62,3 +62,16 @@ func TestFaultsOfTheWholeCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultOfTheElectedNode(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"does not explain what it finds": {`
+			0s n1 critical disk /data
+			1m n1 critical aggregated-api v1.example.org`,
+			"disk n1, aggregated-api n1"},
+		"explains that it cannot ask": {`
+			0s n1 critical disk /data
+			1m n1 unknown aggregated-api v1.example.org`,
+			"disk n1"},
+	})
+}
