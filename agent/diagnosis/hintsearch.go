@@ -50,7 +50,7 @@ type hintSearch struct {
 func (e *Engine) newHintSearch(g *Group) *hintSearch {
 	first := g.problems[0]
 	own := []fault.Name{first.fault.Name, first.component, first.mainPart}
-	if first.fault.Name == fault.Pods || first.fault.Name == fault.System { // these report on behalf of other programs
+	if first.fault.OfPrograms {
 		own = append(own, first.Breaks...)
 	}
 	near := slices.Concat(own, first.Breaks)

@@ -27,7 +27,7 @@ func (p *problem) unansweredNodes() []string {
 	switch {
 	case p.Status == health.Unknown, p.fault.Level != fault.Cluster:
 		return nil
-	case p.Form == fault.Hangs, p.fault.Name == fault.EtcdQuorum:
+	case p.Form == fault.Hangs, p.missesMembers():
 		return p.nodes[1:]
 	}
 	return p.involved

@@ -113,7 +113,7 @@ func findWarning(c *clusterState, p *problem) *problem {
 // findAmongMembers explains a running member of etcd by a broken connection between other members. If two of them do not
 // reach each other, elections never end, and the third cannot read a key either.
 func findAmongMembers(c *clusterState, p *problem) *problem {
-	if p.fault.RunsOn != fault.EtcdNodes || p.Form == fault.NotRunning {
+	if p.fault.RunsOn != fault.EtcdNodes || p.Form.IsStopped() {
 		return nil
 	}
 	network := &explanation{role: role{fault: fault.HostNetwork}, path: []fault.Name{fault.HostNetwork}}
@@ -131,7 +131,5 @@ func findWaitedFor(c *clusterState, p *problem) *problem {
 	if p.Status != health.Unknown {
 		return nil
 	}
-	return c.search(p, silentNode, area{nodes: p.nodes})
+	return c.search(p, []explanation{{role: silentNode}}, area{nodes: p.nodes})
 }
-
-var silentNode = []explanation{{role: role{fault: fault.Silent}}}

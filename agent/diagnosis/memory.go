@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
 // recoveryTime is how long after the end of a cause its effects may take to recover, and how long
@@ -78,7 +77,7 @@ func (e *Engine) rememberEffects(cause string, effects []Group, now time.Time) {
 		for _, p := range effects[i].problems {
 			// A member that is still down when the others have a quorum is not recovering, nor is
 			// what was wrong long before.
-			if p.cause.fault.Name == fault.LostQuorum || p.Start().Add(time.Minute).Before(p.cause.Start()) {
+			if p.cause.isQuorum || p.Start().Add(time.Minute).Before(p.cause.Start()) {
 				continue
 			}
 			e.effects[result{p.Node, p.Check, p.Subject}] = effect{cause, now}

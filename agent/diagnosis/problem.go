@@ -31,6 +31,7 @@ type problem struct {
 	original *problem
 
 	reported  bool      // a node reports it; the others are conclusions
+	isQuorum  bool      // it is the lost quorum, which stands above the members that are down
 	harmless  bool      // it announces harm and does none yet
 	harmSince time.Time // since when it does
 	nodeAway  bool      // it only says that a node is away, which is wrong only if something follows from it
@@ -81,7 +82,7 @@ func (p *problem) blames(other *problem) bool {
 }
 
 // isLoadBalancer reports whether p is about an address behind which there are API servers that it does not name.
-func (p *problem) isLoadBalancer() bool { return p.standsForOthers && p.fault.Name == fault.APIServer }
+func (p *problem) isLoadBalancer() bool { return p.standsForOthers && p.fault.Balanced }
 
 // isNoticedThroughBalancer reports whether p's node only notices that an API server elsewhere does not work.
 func (p *problem) isNoticedThroughBalancer() bool { return p.isLoadBalancer() && p.followsFromSame() }
@@ -103,7 +104,7 @@ func (p *problem) root() *problem {
 
 // nodeAwayProblem explains what was on a node that has left, shuts down or starts.
 func nodeAwayProblem(n *Node, now time.Time) *Problem {
-	p := &Problem{Node: n.Node, Check: string(fault.Silent), Status: health.Warning, Since: n.lastSeen(now)}
+	p := n.silence(health.Warning, now)
 	if n.Member == clusterview.Left {
 		p.describe(n.Node+" has left", "it was shut down, or its agent was stopped")
 	} else {
@@ -114,7 +115,7 @@ func nodeAwayProblem(n *Node, now time.Time) *Problem {
 
 // silentProblem is that of a node that is not reached.
 func (c *clusterState) silentProblem(n *Node) *Problem {
-	p := &Problem{Node: n.Node, Check: string(fault.Silent), Status: health.Critical, Since: n.lastSeen(c.now)}
+	p := n.silence(health.Critical, c.now)
 	switch {
 	case n.Maintenance != "":
 		p.Status = health.Unknown
@@ -131,6 +132,11 @@ func (c *clusterState) silentProblem(n *Node) *Problem {
 		p.describe(n.Node+" is unreachable", "it is down or cut off")
 	}
 	return p
+}
+
+// silence returns a problem without texts, which begins with the last data of n.
+func (n *Node) silence(status health.Status, now time.Time) *Problem {
+	return &Problem{Node: n.Node, Check: string(fault.Silent), Status: status, Since: n.lastSeen(now)}
 }
 
 // lastSeen is now for a node that was never seen.

@@ -135,7 +135,7 @@ func splitByReason(c *clusterState) {
 // hasReasonOnNode reports whether p is a root cause whose form says why something fails on its own node. The form of a
 // problem with another node says only how it looks from here.
 func (p *problem) hasReasonOnNode() bool {
-	isLocal := len(p.accused) == 0 && !p.standsForOthers && p.fault.Name != fault.LostQuorum
+	isLocal := len(p.accused) == 0 && !p.standsForOthers && !p.isQuorum
 	isHarmfulRoot := p.cause == nil && p.Followed == "" && p.Status == health.Critical && !p.harmless
 	return isLocal && isHarmfulRoot && p.Form != "" && !p.fault.Each
 }

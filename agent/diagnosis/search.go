@@ -4,7 +4,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -92,8 +91,8 @@ func (c *clusterState) nodesBehind(p *problem) []string {
 		return p.nodes[1:] // a full disk of the node that has asked does not explain that pods fit on no node
 	case p.isLoadBalancer():
 		return append(slices.Clip(p.nodes), c.controlPlane...)
-	case p.fault.Name == fault.Elections:
-		return append(slices.Clip(p.nodes), c.etcdNodes...) // all members see them, and one causes them
+	case p.fault.OfAnyMember:
+		return append(slices.Clip(p.nodes), c.etcdNodes...)
 	}
 	return p.nodes
 }

@@ -158,7 +158,7 @@ func (c *clusterState) nodeAt(address string) string {
 // nodeOfSubject returns the node that p names as its subject; empty if it names none. At a loopback address, a server
 // has its own API server, and a worker a load balancer.
 func (c *clusterState) nodeOfSubject(p *problem) string {
-	if p.fault.Name == fault.APIServer && hostaddr.IsLoopback(p.Subject) {
+	if p.fault.Balanced && hostaddr.IsLoopback(p.Subject) {
 		if n := c.listed[p.Node]; n != nil && n.Installation.Server {
 			return p.Node
 		}

@@ -52,8 +52,8 @@ func (byNode problemsByNode) add(node string, p *problem) {
 
 // isBetweenMembers reports whether p is about the connection between two nodes whose members of etcd have problems.
 func (c *clusterState) isBetweenMembers(p *problem) bool {
-	missesMember := p.fault.Name == fault.EtcdQuorum && p.Status == health.Warning
-	isConnection := p.fault.Level == fault.Network || missesMember
+	missesOne := p.missesMembers() && p.Status == health.Warning
+	isConnection := p.fault.Level == fault.Network || missesOne
 	return isConnection && len(p.nodes) > 1 && slices.Contains(c.etcdNodes, p.nodes[0]) && slices.Contains(c.etcdNodes, p.nodes[1])
 }
 

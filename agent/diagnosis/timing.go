@@ -23,11 +23,10 @@ const (
 
 // delay returns how long it may take to notice p.
 func (p *problem) delay() time.Duration {
-	isPlainToSee := p.Form == fault.Crashes || p.Form == fault.NotRunning
 	switch {
 	case !p.reported:
 		return shortDelay // the time of a node's last frame is exact
-	case p.fault.Late && !isPlainToSee:
+	case p.fault.Late && !p.Form.IsStopped():
 		return longDelay
 	}
 	return usualDelay

@@ -26,8 +26,7 @@ func topUsersOf(n *clusterview.Node) map[fault.Resource]string {
 func (c *clusterState) addTopUsers(g *Group) {
 	first := g.problems[0]
 	n := c.listed[first.site]
-	mayBeStarved := first.Form == "" || first.Form == fault.Hangs
-	if n == nil || !mayBeStarved {
+	if n == nil || !first.Form.MayBeStarved() {
 		return
 	}
 	for _, resource := range first.fault.StarvedOf {

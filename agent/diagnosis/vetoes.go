@@ -97,7 +97,7 @@ func isTooMild(c *clusterState, l link) bool {
 	case !l.via.guess:
 		return false
 	}
-	hasDied := l.effect.fault.Name == fault.Silent
+	hasDied := !l.effect.reported
 	isRecent := l.effect.Start().Sub(l.suspect.harmSince) < lately
 	hasStalled := l.effect.Form == fault.Hangs && l.suspect.fault.Stalls && isRecent
 	isEverywhere := c.isWidespread(l.suspect.fault.Name) && len(c.sites[l.suspect.fault.Name]) == severalNodes

@@ -15,11 +15,12 @@ const (
 
 // APIServerKind declares APIServer.
 var APIServerKind = &Kind{
-	Name:   APIServer,
-	Title:  "The API server is unhealthy",
-	Area:   ControlPlaneArea,
-	Level:  Cluster,
-	RunsOn: ControlPlaneNodes,
+	Name:     APIServer,
+	Title:    "The API server is unhealthy",
+	Area:     ControlPlaneArea,
+	Level:    Cluster,
+	Balanced: true,
+	RunsOn:   ControlPlaneNodes,
 	Uses: []Use{
 		{Fault: EtcdSplit},
 		{Fault: EtcdLearner},

@@ -12,8 +12,25 @@ const (
 	Untrusted     Form = "untrusted"      // its certificate is not valid
 )
 
+// IsUnanswered reports whether a server gives no answer at all.
+func (f Form) IsUnanswered() bool { return f == NotRunning || f == Hangs }
+
+// IsStopped reports whether a program has exited, which a check sees at once.
+func (f Form) IsStopped() bool { return f == NotRunning || f == Crashes }
+
+// MayBeStarved reports whether the lack of a resource can lead to it: the program is slow, or hangs.
+func (f Form) MayBeStarved() bool { return f == "" || f == Hangs }
+
 // Unexplained is the form that the diagnosis gives to a finding without one, such as a slow answer.
 const Unexplained Form = "unexplained"
+
+// UsualForm returns the form whose steps apply to a finding without one: Unexplained if k declares it, otherwise none.
+func (k *Kind) UsualForm() Form {
+	if _, isDeclared := k.Forms[Unexplained]; isDeclared {
+		return Unexplained
+	}
+	return ""
+}
 
 // lookBeforeRestart returns the steps for Unexplained. A restart adds load, and rarely makes a slow program fast.
 func lookBeforeRestart(name, showLog, restart string) Variant {

@@ -42,6 +42,12 @@ type Kind struct {
 	NeedsAction bool
 	// OnePerNode is set if its subjects on one node fail for one reason, as tasks that hang in the kernel do.
 	OnePerNode bool
+	// Balanced is set if an address of it may be a load balancer in front of the control plane nodes.
+	Balanced bool
+	// OfAnyMember is set if all members of etcd report it, although one of them causes it.
+	OfAnyMember bool
+	// OfPrograms is set if it is reported on behalf of the programs that it breaks, as a failed unit is.
+	OfPrograms bool
 	RunsOn     Nodes
 	// StarvedOf are the resources whose lack leads to it. A cause names the largest users of the first that is short.
 	StarvedOf []Resource
@@ -53,6 +59,7 @@ type Kind struct {
 	Conditions []ConditionRule // the first that matches applies
 	Logs       []Log           // that may say why; the first with an error counts
 
+	Why         string               // what it means for the cluster, if that says more than why it is taken for a cause
 	Steps       []Step               // what to do, in this order
 	Forms       map[Form]Variant     // the cases that need other steps
 	Avoid       string               // what would make it worse

@@ -10,6 +10,7 @@ var LostQuorumKind = &Kind{
 	Area:      ControlPlaneArea,
 	Check:     "etcd",
 	Level:     Cluster,
+	Why:       "Until more than half of the members run, nothing in the cluster can change. Running pods continue.",
 	Shared:    true,
 	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
 	Steps:     startEtcd,

@@ -15,6 +15,7 @@ var PodsKind = &Kind{
 	Title:       "System pods do not run",
 	Area:        NodeArea,
 	Level:       Top,
+	OfPrograms:  true,
 	Uses:        []Use{{Fault: Kubelet}, {Fault: APIServer, AnyNode: true}, {Fault: Service}},
 	Each:        true,
 	Late:        true,

@@ -22,16 +22,17 @@ func (n Names) Units() []string { return strings.Fields(cmp.Or(n[AllUnits], n[Un
 
 // SystemKind declares System.
 var SystemKind = &Kind{
-	Name:      System,
-	Title:     "System resources are short, or services have failed",
-	Area:      NodeArea,
-	Level:     Ground,
-	StarvedOf: []Resource{Memory, ProcessIDs},
-	Each:      true,
-	Early:     true,
-	Late:      true,
-	ChangedBy: []Thing{Sysctls},
-	Logs:      []Log{{Unit: string(UnitBlank), Forms: []Form{FailedService}}},
+	Name:       System,
+	Title:      "System resources are short, or services have failed",
+	Area:       NodeArea,
+	Level:      Ground,
+	OfPrograms: true,
+	StarvedOf:  []Resource{Memory, ProcessIDs},
+	Each:       true,
+	Early:      true,
+	Late:       true,
+	ChangedBy:  []Thing{Sysctls},
+	Logs:       []Log{{Unit: string(UnitBlank), Forms: []Form{FailedService}}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what is short, and what has failed", Command: "head /proc/pressure/*; systemctl --no-pager --state=failed,auto-restart"},
 	},
