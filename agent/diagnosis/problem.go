@@ -8,6 +8,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 )
 
 // problem is a result that is not OK, and what it follows from.
@@ -86,6 +87,12 @@ func (p *problem) isLoadBalancer() bool { return p.standsForOthers && p.fault.Ba
 
 // isNoticedThroughBalancer reports whether p's node only notices that an API server elsewhere does not work.
 func (p *problem) isNoticedThroughBalancer() bool { return p.isLoadBalancer() && p.followsFromSame() }
+
+// rulesOutLoss reports whether p shows that no packet was lost between nodes. Behind a shared address they may be.
+func (p *problem) rulesOutLoss() bool {
+	isSilentOnLoopback := p.Form.IsUnanswered() && hostaddr.IsLoopback(p.Subject)
+	return !p.standsForOthers && (p.Form.RulesOutLoss() || isSilentOnLoopback)
+}
 
 // addNode adds a node to those that p is about. An empty name is of no known node.
 func (p *problem) addNode(node string) {

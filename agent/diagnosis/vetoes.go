@@ -46,8 +46,14 @@ func isOnlyAgent(_ *clusterState, l link) bool {
 }
 
 // isRuledOut rejects what the check has seen to work. If a node answers over the host network, that does not explain
-// the loss of packets to its pods.
-func isRuledOut(_ *clusterState, l link) bool { return haveCommon(l.effect.RulesOut, l.via.path) }
+// the loss of packets to its pods. And a network that loses packets does not explain a refused connection.
+func isRuledOut(_ *clusterState, l link) bool {
+	onlyLosesPackets := l.suspect.fault.LosesPackets && l.via.role.kind != breaksFault
+	if onlyLosesPackets && l.effect.rulesOutLoss() {
+		return true
+	}
+	return haveCommon(l.effect.RulesOut, l.via.path)
+}
 
 // breaksSomethingElse rejects a suspect whose check says what it breaks, if the effect uses none of that. Connections that
 // fail now and then break DNS, and not the pod network.

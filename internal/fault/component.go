@@ -1,6 +1,10 @@
 package fault
 
-import "github.com/grapevine-mesh/grapevine/internal/distro"
+import (
+	"slices"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+)
 
 // The forms that the control plane, the kubelet and the container runtime share. A component that is only slow has none.
 const (
@@ -17,6 +21,11 @@ func (f Form) IsUnanswered() bool { return f == NotRunning || f == Hangs }
 
 // IsStopped reports whether a program has exited, which a check sees at once.
 func (f Form) IsStopped() bool { return f == NotRunning || f == Crashes }
+
+// RulesOutLoss reports whether lost packets cannot lead to it: an answer has arrived, or a file of the node is wrong.
+func (f Form) RulesOutLoss() bool {
+	return slices.Contains([]Form{NotRunning, Untrusted, NoPlugin, InvalidFile, Loop}, f)
+}
 
 // MayBeStarved reports whether the lack of a resource can lead to it: the program is slow, or hangs.
 func (f Form) MayBeStarved() bool { return f == "" || f == Hangs }

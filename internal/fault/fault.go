@@ -38,6 +38,8 @@ type Kind struct {
 	ClusterWide bool
 	// Stalls is set if already its warning can make any program of the node hang, as a disk with I/O errors does.
 	Stalls bool
+	// LosesPackets is set if all it does is to lose or delay packets between nodes.
+	LosesPackets bool
 	// NeedsAction is set if its warning is a cause before anything else fails, as that of a disk that fills up.
 	NeedsAction bool
 	// OnePerNode is set if its subjects on one node fail for one reason, as tasks that hang in the kernel do.

@@ -10,14 +10,15 @@ const (
 
 // HostNetworkKind declares HostNetwork.
 var HostNetworkKind = &Kind{
-	Name:       HostNetwork,
-	Title:      "The node network loses packets",
-	Area:       NetworkArea,
-	Level:      Network,
-	Reasons:    []Form{SameAddress},
-	Uses:       []Use{{Fault: Link}, {Fault: MTU}, {Fault: Silent}, {Fault: Agent}},
-	ChangedBy:  []Thing{Sysctls, Addresses},
-	Conditions: []ConditionRule{{Condition: NetworkingReady}},
+	Name:         HostNetwork,
+	Title:        "The node network loses packets",
+	Area:         NetworkArea,
+	Level:        Network,
+	LosesPackets: true,
+	Reasons:      []Form{SameAddress},
+	Uses:         []Use{{Fault: Link}, {Fault: MTU}, {Fault: Silent}, {Fault: Agent}},
+	ChangedBy:    []Thing{Sysctls, Addresses},
+	Conditions:   []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look for errors of the network links", Command: "{links}; {kernel log} | grep -i link | tail"},
 		{On: FaultyNode, Text: "If the links have no errors, look for a firewall rule that drops packets", Command: "{firewall} | grep -iE 'drop|reject'"},

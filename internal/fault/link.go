@@ -10,13 +10,14 @@ const (
 
 // LinkKind declares Link.
 var LinkKind = &Kind{
-	Name:       Link,
-	Title:      "A network link is unhealthy",
-	Area:       NetworkArea,
-	Level:      Ground,
-	Each:       true,
-	ChangedBy:  []Thing{Sysctls, Addresses},
-	Conditions: []ConditionRule{{Condition: NetworkingReady}},
+	Name:         Link,
+	Title:        "A network link is unhealthy",
+	Area:         NetworkArea,
+	Level:        Ground,
+	LosesPackets: true,
+	Each:         true,
+	ChangedBy:    []Thing{Sysctls, Addresses},
+	Conditions:   []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Look at the link, then at its cable and the port at the other end", Command: "{links}; {kernel log} | grep -i link | tail"},
 	},

@@ -5,13 +5,14 @@ const MTU Name = "mtu"
 
 // MTUKind declares MTU.
 var MTUKind = &Kind{
-	Name:       MTU,
-	Title:      "Large packets get lost",
-	Area:       NetworkArea,
-	Level:      Network,
-	Uses:       []Use{{Fault: Link}},
-	ChangedBy:  []Thing{NetworkPluginSetup, Sysctls, Addresses, InstallerFiles},
-	Conditions: []ConditionRule{{Condition: NetworkingReady}},
+	Name:         MTU,
+	Title:        "Large packets get lost",
+	Area:         NetworkArea,
+	Level:        Network,
+	LosesPackets: true,
+	Uses:         []Use{{Fault: Link}},
+	ChangedBy:    []Thing{NetworkPluginSetup, Sysctls, Addresses, InstallerFiles},
+	Conditions:   []ConditionRule{{Condition: NetworkingReady}},
 	Steps: []Step{
 		{
 			On:      OtherNode,

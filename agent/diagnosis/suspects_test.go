@@ -1,0 +1,40 @@
+package diagnosis_test
+
+import "testing"
+
+func TestLostPacketsExplainNoAnswer(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"refused on loopback": {`
+			0s n2 warning link eth3
+			5m n2 critical etcd 127.0.0.1:2379 form=not-running`,
+			"etcd n2, link n2"},
+		"no answer on loopback": {`
+			0s n2 warning link eth3
+			5m n2 critical etcd 127.0.0.1:2379 form=hangs`,
+			"etcd n2, link n2"},
+		"no answer over the link": {`
+			0s n2 warning link eth3
+			5m n2 critical etcd 10.0.0.2:2379 form=hangs`,
+			"link n2 (etcd n2)"},
+		"a member needs the others to read a key": {`
+			0s n2 warning link eth3
+			5m n2 critical etcd 127.0.0.1:2379`,
+			"link n2 (etcd n2)"},
+		"a proxy on loopback needs the link": {`
+			0s n2 warning link eth3
+			5m n2 critical apiserver 127.0.0.1:6443 form=hangs`,
+			"link n2 (apiserver n2)"},
+		"a certificate has arrived": {`
+			0s n2 warning mtu n3
+			5m n2 critical apiserver n3:6443 form=untrusted`,
+			"apiserver n2, mtu n2"},
+		"no guess either": {`
+			0s n2 critical link eth3
+			5m n2 critical kubelet healthz form=not-running`,
+			"link n2, kubelet n2"},
+		"another node with the same address refuses": {`
+			0s n1 critical host-network n2 form=same-address breaks=host-network
+			5m n1 critical apiserver n2:6443 form=not-running`,
+			"host-network n1 (apiserver n1)"},
+	})
+}
