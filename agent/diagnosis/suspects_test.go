@@ -38,3 +38,21 @@ func TestLostPacketsExplainNoAnswer(t *testing.T) {
 			"host-network n1 (apiserver n1)"},
 	})
 }
+
+func TestCertificateExplainsWhatUsesIt(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"the scheduler, and not etcd": {`
+			0s n1 critical certificates /etc/kubernetes/scheduler.conf
+			1m n1 critical scheduler healthz
+			2m n1 critical etcd member`,
+			"certificates n1 (scheduler n1), etcd n1"},
+		"etcd, also hours later": {`
+			-3h n1 critical certificates /etc/kubernetes/pki/etcd/peer.crt
+			1m  n1 warning etcd-quorum members`,
+			"certificates n1 (etcd-quorum n1)"},
+		"anybody may use a CA": {`
+			0s n1 critical certificates /etc/kubernetes/pki/ca.crt
+			1m n1 critical scheduler healthz`,
+			"certificates n1 (scheduler n1)"},
+	})
+}

@@ -17,12 +17,15 @@ import (
 // judge reports what is wrong with a file. all has the CAs that may have signed its certificate.
 func (c *checker) judge(r *check.Report, f *file, all []*file) {
 	subject := r.About(f.path, f.path)
+	if broken := fault.BrokenByCertificate(f.path); broken != nil {
+		subject.Breaks(broken...)
+	}
 	if f.err != nil {
 		judgeError(subject, f.err)
 		return
 	}
 	if f.format != "" && !f.configured {
-		subject.Warning("is unreadable for Kubernetes and etcd: it is saved as %s; save it in PEM format, as UTF-8 without a byte order mark", f.format)
+		subject.Warning("is unreadable for Kubernetes and etcd: it is saved as %s; save it in PEM format, as UTF-8 without a byte order mark", f.format).Breaks()
 	}
 	if f.leaf == nil {
 		// A CA is replaced by adding the new one to the file.
@@ -44,11 +47,11 @@ func judgeError(subject *check.Subject, err error) {
 	case errors.Is(err, fs.ErrPermission):
 		subject.Unknown("cannot be read: permission denied; run the agent as root")
 	case errors.Is(err, fs.ErrNotExist):
-		subject.Warning("does not exist: correct the setting `paths`")
+		subject.Warning("does not exist: correct the setting `paths`").Breaks()
 	case errors.Is(err, nodefiles.ErrTooLarge):
 		subject.Unknown("is not checked: %v", err)
 	case errors.Is(err, errTooMany):
-		subject.Warning("is not checked, and maybe others: at most %d files are; exclude some with the setting `ignore`", maxFiles)
+		subject.Warning("is not checked, and maybe others: at most %d files are; exclude some with the setting `ignore`", maxFiles).Breaks()
 	default:
 		subject.Critical("cannot be used: %v", err)
 	}

@@ -1,5 +1,11 @@
 package fault
 
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
 // Certificates is a certificate that is not valid, or expires soon.
 const Certificates Name = "certificates"
 
@@ -43,4 +49,29 @@ var CertificatesKind = &Kind{
 			{On: Kubectl, Text: "If the request has only names and addresses of {node}, approve it", Command: forEachRequest + "certificate approve"},
 		}},
 	},
+}
+
+// certificateUsers has the names of files, without their extension, and of directories whose certificates one component uses.
+var certificateUsers = []struct {
+	names  []string
+	breaks []Name
+}{
+	{[]string{"scheduler", "kube-scheduler", "client-scheduler"}, []Name{Scheduler}},
+	{[]string{"controller", "controller-manager", "kube-controller-manager", "client-controller"}, []Name{ControllerManager}},
+	{[]string{"apiserver", "kube-apiserver", "serving-kube-apiserver", "apiserver-etcd-client", "front-proxy-client"}, []Name{APIServer}},
+	{[]string{"etcd"}, []Name{Etcd, EtcdQuorum}},
+}
+
+// BrokenByCertificate returns the faults that follow when the certificate in a file is not valid. It returns nil if the
+// path does not say who uses it, or if many do: most checks log in with the certificate of the kubelet.
+func BrokenByCertificate(file string) []Name {
+	parts := strings.Split(strings.TrimSuffix(file, path.Ext(file)), "/")
+	for _, name := range slices.Backward(parts) {
+		for _, user := range certificateUsers {
+			if slices.Contains(user.names, name) {
+				return user.breaks
+			}
+		}
+	}
+	return nil
 }

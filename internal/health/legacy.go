@@ -25,6 +25,9 @@ func (r *Result) CompleteLegacy(node string, now time.Time) {
 	if len(r.SameAs) == 0 {
 		r.SameAs = r.legacySameAs()
 	}
+	if r.Check == string(fault.Certificates) && r.Status == Critical && len(r.Breaks) == 0 { // up to version 0.3.0
+		r.Breaks = fault.BrokenByCertificate(r.Subject)
+	}
 }
 
 var staticPod = regexp.MustCompile(`/(?:kube-)?(etcd|apiserver|scheduler|controller-manager)\b`)
