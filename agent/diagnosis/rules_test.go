@@ -120,14 +120,18 @@ var examples = []struct{ rule, lines, want string }{
 		20m n1 critical service 10.96.0.1:443
 		21m n1 critical pods kube-system/cilium-operator form=crashes breaks=overlay`,
 		"service n1 (pods n1)"},
-	{"permanent", `
+	{"too old", `
 		-48h n1 warning link eth0
 		0s   n1 critical etcd member`,
 		"etcd n1, link n1"},
-	{"lost long ago", `
+	{"too old", `
 		0s  n2 down
 		20m n1 critical dns 10.96.0.10:53`,
 		"silent n2, dns n1"},
+	{"too old", `
+		-90m n1 critical certificates ca.crt
+		0s   n1 critical etcd member`,
+		"certificates n1, etcd n1"},
 	{"too mild", `
 		0s n1 warning device sdb
 		1m n1 critical kubelet healthz form=not-running

@@ -81,15 +81,15 @@ func beganLater(c *clusterState, l link) bool {
 	})
 }
 
-// isPermanent rejects what had been the same for half a day when the effect began, such as a link that always damages a few
-// packets. A resource that is used up can break something at any time.
-func isPermanent(_ *clusterState, l link) bool {
-	return !l.suspect.Exhausted && l.suspect.isUnchangedSince(l.effect.began.Add(-permanentAfter))
-}
-
-// wasLostLongAgo rejects the guess that a node which went silent more than ten minutes earlier explains a new problem.
-func wasLostLongAgo(_ *clusterState, l link) bool {
-	return l.via.guess && l.suspect.fault.Name == fault.Silent && l.effect.Start().Sub(l.suspect.harmSince) > lately
+// isTooOld rejects what had been the same for half a day when the effect began, such as a link that always damages a few
+// packets. A guess gets ten minutes: a certificate that expired an hour earlier is not the news. A resource that is used
+// up can break something at any time.
+func isTooOld(_ *clusterState, l link) bool {
+	age := permanentAfter
+	if l.via.guess {
+		age = lately
+	}
+	return !l.suspect.Exhausted && l.suspect.isUnchangedSince(l.effect.began.Add(-age))
 }
 
 // isTooMild rejects a warning as the cause of a critical problem that is not known to depend on it. It counts after all if
