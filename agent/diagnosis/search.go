@@ -27,6 +27,9 @@ type link struct {
 // isMilder reports whether the suspect is less severe than the effect.
 func (l link) isMilder() bool { return l.effect.Status.WorseThan(l.suspect.Status) }
 
+// isStated reports whether the check of the suspect says that it leads to the effect.
+func (l link) isStated() bool { return l.via.role.kind == breaksFault && len(l.via.path) == 0 }
+
 // findCause returns what the first successful lead finds, or nil.
 func (c *clusterState) findCause(p *problem) *problem {
 	for _, lead := range c.engine.leads {

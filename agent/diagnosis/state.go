@@ -45,6 +45,7 @@ type clusterState struct {
 
 	// suspects may explain other problems. The worst come first, then the oldest.
 	suspects map[role]problemsByNode
+	alike    map[failure][]*problem        // at most maxSuspects of each
 	possible map[*knownFault][]explanation // without what nobody reports; filled when it is needed
 }
 
@@ -66,7 +67,7 @@ func (e *Engine) survey(s *Status) *clusterState {
 		now:       s.Time, engine: e, etcd: s.Etcd, otherEtcd: s.OtherEtcd,
 		nodes: make(map[string]string, 2*len(s.Nodes)), listed: make(map[string]*Node, len(s.Nodes)), agentless: map[string]bool{},
 		mentions: map[mention]int{}, reporters: map[fault.Name]int{}, sites: map[fault.Name][]string{},
-		suspects: map[role]problemsByNode{}, possible: map[*knownFault][]explanation{},
+		suspects: map[role]problemsByNode{}, alike: map[failure][]*problem{}, possible: map[*knownFault][]explanation{},
 	}
 	for i := range s.Nodes {
 		c.addNode(&s.Nodes[i])

@@ -26,6 +26,9 @@ func (c *clusterState) addSuspect(p *problem) {
 	if len(p.Breaks) == 0 {
 		c.listSuspect(p, role{kind: isOnLevel, level: p.fault.Level}, c.isWidespread(name))
 	}
+	if alike := c.alike[p.failure()]; len(alike) < maxSuspects {
+		c.alike[p.failure()] = append(alike, p)
+	}
 	if c.isBetweenMembers(p) && len(c.betweenMembers) < maxSuspects {
 		c.betweenMembers = append(c.betweenMembers, p)
 	}

@@ -56,3 +56,33 @@ func TestCertificateExplainsWhatUsesIt(t *testing.T) {
 			"certificates n1 (scheduler n1)"},
 	})
 }
+
+func TestWhatAlsoFailsWithoutTheSuspect(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"both replicas crash": {`
+			0s n2    warning link eth3
+			5m n2,n3 critical pods kube-system/coredns form=crashes breaks=dns`,
+			"pods n2 n3, link n2"},
+		"two runtimes hang": {`
+			0s n2    warning device sdb
+			5m n2,n3 critical cri socket form=hangs`,
+			"cri n2 n3, device n2"},
+		"the other runtime has stopped instead": {`
+			0s n2 warning device sdb
+			5m n2 critical cri socket form=hangs
+			5m n3 critical cri socket form=not-running`,
+			"device n2 (cri n2), cri n3"},
+		"both nodes have the warning": {`
+			0s n2,n3 warning device sdb
+			5m n2,n3 critical cri socket form=hangs`,
+			"device n2 n3 (cri n2 n3)"},
+		"the check has seen what it breaks": {`
+			0s n2    warning out-of-memory kubelet breaks=kubelet
+			5m n2,n3 critical kubelet healthz form=not-running`,
+			"out-of-memory n2 (kubelet n2), kubelet n3"},
+		"one link disturbs two members of etcd": {`
+			0s n2    warning link eth0
+			5m n2,n3 critical etcd member`,
+			"link n2 (etcd n2), etcd n3"},
+	})
+}

@@ -63,8 +63,8 @@ func breaksSomethingElse(_ *clusterState, l link) bool {
 	return isIndirect && len(l.suspect.Breaks) > 0 && !haveCommon(l.suspect.Breaks, path[:len(path)-1])
 }
 
-func haveCommon(a, b []fault.Name) bool {
-	return slices.ContainsFunc(a, func(name fault.Name) bool { return slices.Contains(b, name) })
+func haveCommon[T comparable](a, b []T) bool {
+	return slices.ContainsFunc(a, func(name T) bool { return slices.Contains(b, name) })
 }
 
 // beganLater rejects a suspect that began after the effect. A pod also has to be older than the first sign of that fault
@@ -122,16 +122,6 @@ func hasOwnReason(c *clusterState, l link) bool {
 	blamed := c.engine.faults[l.effect.firstBlamed()]
 	blamesGround := blamed != nil && blamed.Level == fault.Ground
 	return blamesGround && l.suspect.Status != health.Critical && slices.Contains(l.via.path, fault.HostNetwork)
-}
-
-// isCoincidence rejects a fault of one node as the cause of a problem that several nodes have.
-func isCoincidence(c *clusterState, l link) bool {
-	if l.effect.fault.RunsOn == fault.EtcdNodes && c.isBetweenMembers(l.suspect) {
-		return false // it concerns all members
-	}
-	isLocal := l.suspect.site == l.effect.site && l.suspect.fault.Level < fault.Cluster
-	isAlone := len(c.sites[l.suspect.fault.Name]) == 1
-	return isLocal && isAlone && l.via.role.kind != breaksFault && len(c.sites[l.effect.fault.Name]) == severalNodes
 }
 
 // isReversed rejects a suspect that follows from the effect: it blames the effect, is a lesser part of the same program, or
