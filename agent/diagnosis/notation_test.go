@@ -70,6 +70,8 @@ func parseProblem(t *testing.T, node string, since time.Time, words []string) di
 			p.Blames = append(p.Blames, fault.ParseSuspect(strings.Replace(value, "@", " ", 1)))
 		case "purpose":
 			p.Names = fault.Names{fault.EtcdPurposeBlank: value}
+		case "exhausted":
+			p.Exhausted = true
 		case "followed":
 			p.Followed = value
 		default:

@@ -88,10 +88,13 @@ func (p *problem) isLoadBalancer() bool { return p.standsForOthers && p.fault.Ba
 // isNoticedThroughBalancer reports whether p's node only notices that an API server elsewhere does not work.
 func (p *problem) isNoticedThroughBalancer() bool { return p.isLoadBalancer() && p.followsFromSame() }
 
-// rulesOutLoss reports whether p shows that no packet was lost between nodes. Behind a shared address they may be.
+// rulesOutLoss reports whether p shows that no packet was lost between nodes.
 func (p *problem) rulesOutLoss() bool {
+	if p.Form.IsUnanswered() && p.standsForOthers {
+		return false // a proxy may not reach the servers behind it
+	}
 	isSilentOnLoopback := p.Form.IsUnanswered() && hostaddr.IsLoopback(p.Subject)
-	return !p.standsForOthers && (p.Form.RulesOutLoss() || isSilentOnLoopback)
+	return p.Form.RulesOutLoss() || isSilentOnLoopback
 }
 
 // addNode adds a node to those that p is about. An empty name is of no known node.

@@ -30,6 +30,22 @@ func (l link) isMilder() bool { return l.effect.Status.WorseThan(l.suspect.Statu
 // isStated reports whether the check of the suspect says that it leads to the effect.
 func (l link) isStated() bool { return l.via.role.kind == breaksFault && len(l.via.path) == 0 }
 
+// skipped returns how many faults are between the effect and the suspect. None of them explains the effect, since the
+// nearest suspect wins.
+func (l link) skipped() int {
+	if l.via.role.kind == isFault {
+		return max(len(l.via.path)-1, 0)
+	}
+	return len(l.via.path)
+}
+
+// isGuess reports whether nothing shows that the suspect leads to the effect: the effect is not known to use it, or it is
+// a warning, and what is between them works.
+func (l link) isGuess() bool {
+	isIndirectWarning := l.suspect.Status == health.Warning && l.skipped() > 0
+	return l.via.guess || isIndirectWarning
+}
+
 // findCause returns what the first successful lead finds, or nil.
 func (c *clusterState) findCause(p *problem) *problem {
 	for _, lead := range c.engine.leads {
@@ -45,8 +61,8 @@ func (c *clusterState) search(p *problem, explanations []explanation, in area) *
 	for i := range explanations {
 		x := &explanations[i]
 		for suspect := range c.suspectsIn(in, x) {
-			if c.allows(link{p, suspect, x, in.warnings}) {
-				p.guessed = x.guess
+			if l := (link{p, suspect, x, in.warnings}); c.allows(l) {
+				p.guessed = l.isGuess()
 				return suspect
 			}
 		}

@@ -1,6 +1,9 @@
 package diagnosis_test
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestLostPacketsExplainNoAnswer(t *testing.T) {
 	expectOutlines(t, map[string]outlined{
@@ -85,4 +88,37 @@ func TestWhatAlsoFailsWithoutTheSuspect(t *testing.T) {
 			5m n2,n3 critical etcd member`,
 			"link n2 (etcd n2), etcd n3"},
 	})
+}
+
+func TestWarningBehindWhatWorks(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"two networks between them work": {`
+			0s n2 warning link eth3
+			5m n2 critical service 10.96.0.1:443`,
+			"service n2, link n2"},
+		"the same warning on many nodes": {`
+			0s n1,n2,n3 warning link neighbours
+			5m n2       critical service 10.96.0.1:443`,
+			"link n1 n2 n3 (service n2)"},
+		"a table is full": {`
+			0s n2 warning link conntrack exhausted
+			5m n2 critical service 10.96.0.1:443`,
+			"link n2 (service n2)"},
+	})
+}
+
+func TestGuessSaysSo(t *testing.T) {
+	for lines, isGuess := range map[string]bool{
+		"0s n2 warning link eth0\n 5m n2 critical host-network n3":                                  false,
+		"0s n2 warning link eth0\n 5m n2 critical etcd member":                                      true,
+		"0s n2 critical link eth0\n 5m n2 critical etcd member":                                     false,
+		"0s n2 critical full-disk /var breaks=cri\n 5m n2 critical cri socket blames=full-disk":     false,
+		"0s n2 critical full-disk /srv breaks=nothing\n 5m n2 critical cri socket blames=full-disk": true,
+	} {
+		s := parseExample(t, lines)
+		prepared.Fresh().Diagnose(s)
+		if len(s.Causes) != 1 || strings.Contains(s.Causes[0].Why, "probably") != isGuess {
+			t.Errorf("%s\ngot %q: %s", lines, tree(s), s.Causes[0].Why)
+		}
+	}
 }

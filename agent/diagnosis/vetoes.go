@@ -101,7 +101,7 @@ func isTooMild(c *clusterState, l link) bool {
 	case !l.warnings || l.suspect.fault.Slows:
 		return true
 	case !l.via.guess:
-		return false
+		return c.isTooFar(l)
 	}
 	hasDied := !l.effect.reported
 	isRecent := l.effect.Start().Sub(l.suspect.harmSince) < lately
@@ -110,6 +110,14 @@ func isTooMild(c *clusterState, l link) bool {
 	mayNeedAnything := l.effect.fault.Level == fault.Top || l.effect.fault.whole != "" // as a pod or a custom check
 	isWider := isEverywhere && mayNeedAnything && l.suspect.site == l.effect.site
 	return !hasDied && !hasStalled && !isWider
+}
+
+// isTooFar reports whether a warning would have to act through two or more things that work. A link with errors does not
+// explain a Service while the host network and the pod network carry all packets. Probes do not notice a full table,
+// and a warning on several nodes is no coincidence.
+func (c *clusterState) isTooFar(l link) bool {
+	isOnFewNodes := len(c.sites[l.suspect.fault.Name]) < severalNodes
+	return l.skipped() > 1 && l.suspect.reported && isOnFewNodes && !l.suspect.Exhausted
 }
 
 // hasOwnReason rejects warnings and guesses for a finding that says why it fails. A database that has used its quota does
