@@ -34,8 +34,9 @@ type clusterState struct {
 	otherEtcd      []Etcd
 	betweenMembers []*problem // broken connections between two nodes of etcdNodes
 
-	firstHarm  time.Time     // when the oldest problem began that does harm
-	worstCause health.Status // of the harmful causes that have been named so far
+	firstHarm     time.Time     // when the oldest problem began that does harm
+	firstCritical time.Time     // the same for critical problems
+	worstCause    health.Status // of the harmful causes that have been named so far
 
 	problems []*problem // the worst first, then the oldest
 	// mentions counts the problems of a fault that are about a node, or about another subject.
@@ -63,8 +64,8 @@ const anyNode = ""
 func (e *Engine) survey(s *Status) *clusterState {
 	e.derived = map[derivedKey]*knownFault{}
 	c := &clusterState{
-		firstHarm: s.Time,
-		now:       s.Time, engine: e, etcd: s.Etcd, otherEtcd: s.OtherEtcd,
+		firstHarm: s.Time, firstCritical: s.Time,
+		now: s.Time, engine: e, etcd: s.Etcd, otherEtcd: s.OtherEtcd,
 		nodes: make(map[string]string, 2*len(s.Nodes)), listed: make(map[string]*Node, len(s.Nodes)), agentless: map[string]bool{},
 		mentions: map[mention]int{}, reporters: map[fault.Name]int{}, sites: map[fault.Name][]string{},
 		suspects: map[role]problemsByNode{}, alike: map[failure][]*problem{}, possible: map[*knownFault][]explanation{},

@@ -35,6 +35,9 @@ func (c *clusterState) addSuspect(p *problem) {
 	if !p.harmless && p.Start().Before(c.firstHarm) {
 		c.firstHarm = p.Start()
 	}
+	if !p.harmless && p.Status == health.Critical && p.Start().Before(c.firstCritical) {
+		c.firstCritical = p.Start()
+	}
 }
 
 func (c *clusterState) listSuspect(p *problem, r role, everywhere bool) {

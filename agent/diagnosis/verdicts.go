@@ -21,9 +21,7 @@ func (g *Group) doesHarm() bool { return g.worst.WorseThan(health.Unknown) && !g
 func bySeverity(a, b *Group) int { return b.worst.Compare(a.worst) }
 
 // byReach puts first what more nodes notice. It takes twice as many, so that one more node rarely changes the order.
-func byReach(a, b *Group) int {
-	return bits.Len(uint(len(b.reporters))) - bits.Len(uint(len(a.reporters)))
-}
+func byReach(a, b *Group) int { return bits.Len(uint(b.reach)) - bits.Len(uint(a.reach)) }
 
 // byDepth puts a disk before a kubelet: more depends on it.
 func byDepth(a, b *Group) int { return compareDepth(a.problems[0].fault, b.problems[0].fault) }

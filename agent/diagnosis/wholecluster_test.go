@@ -75,3 +75,20 @@ func TestFaultOfTheElectedNode(t *testing.T) {
 			"disk n1"},
 	})
 }
+
+func TestWhatConcernsAllComesFirst(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"a blocked smoke test, and later a pod": {`
+			0s  n1 critical smoke admit form=webhook
+			14m n3 critical pods kube-system/calico-node breaks=overlay`,
+			"smoke n1, pods n3"},
+		"a test that fails on one node": {`
+			0s  n1 critical smoke start blames=kubelet@n2
+			14m n3 critical pods kube-system/calico-node breaks=overlay`,
+			"pods n3, smoke n1"},
+		"the pod was first": {`
+			0s  n3 critical pods kube-system/calico-node breaks=overlay
+			14m n1 critical smoke admit form=webhook`,
+			"pods n3, smoke n1"},
+	})
+}

@@ -25,6 +25,7 @@ var AdmissionKind = &Kind{
 	Title:       "An admission webhook fails",
 	Area:        ControlPlaneArea,
 	Level:       Top,
+	Global:      true,
 	Uses:        []Use{{Fault: Service}, {Fault: Tokens, AnyNode: true}},
 	Reasons:     []Form{Misconfigured},
 	Each:        true,

@@ -36,6 +36,8 @@ type Kind struct {
 	Shared bool // many nodes check the same thing: one that fails alone proves nothing
 	// ClusterWide is set if it is on no node: the one that reports it has only asked the API server.
 	ClusterWide bool
+	// Global is set if it harms the whole cluster, however few nodes report it, unless the finding names other nodes.
+	Global bool
 	// Stalls is set if already its warning can make any program of the node hang, as a disk with I/O errors does.
 	Stalls bool
 	// LosesPackets is set if all it does is to lose or delay packets between nodes.

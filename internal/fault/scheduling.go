@@ -15,6 +15,7 @@ var SchedulingKind = &Kind{
 	Title:       "Pods cannot be scheduled",
 	Area:        ControlPlaneArea,
 	Level:       Top,
+	Global:      true,
 	ClusterWide: true,
 	Uses:        []Use{{Fault: Tokens, AnyNode: true}},
 	Reasons:     []Form{ClosedNodes, NoFittingNode},

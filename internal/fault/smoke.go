@@ -18,6 +18,7 @@ var SmokeKind = &Kind{
 	Title:     "New pods do not work",
 	Area:      OtherArea,
 	Level:     Top,
+	Global:    true,
 	Uses:      []Use{{Fault: Admission, AnyNode: true}, {Fault: Scheduling, AnyNode: true}},
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{

@@ -16,6 +16,7 @@ var TokensKind = &Kind{
 	Title:     "Tokens of service accounts are refused",
 	Area:      ControlPlaneArea,
 	Level:     Cluster,
+	Global:    true,
 	Reasons:   []Form{RefusedTokens},
 	ChangedBy: []Thing{APIServerSetup, Credentials},
 	Logs:      []Log{{Program: distro.APIServer, Topics: []string{"token"}}},
