@@ -99,7 +99,8 @@ func TestWebhookDoesNotAnswer(t *testing.T) {
 			}))
 			a := startCheck(t, nodeNamed("a"), kubeconfig, func(s *settings) { s.MaxLatency = time.Minute })
 			v := a.Run(t).Expect(subject, health.Critical, `webhook "policy"`)
-			if v.Findings[0].Form != fault.Webhook || v.Names[fault.WebhookBlank] != "policy" {
+			isSame := len(v.SameAs) == 1 && v.SameAs[0].String() == "admission policy"
+			if v.Findings[0].Form != fault.Webhook || v.Names[fault.WebhookBlank] != "policy" || !isSame {
 				t.Errorf("the findings are %+v", v.Findings)
 			}
 		})

@@ -122,3 +122,24 @@ func TestGuessSaysSo(t *testing.T) {
 		}
 	}
 }
+
+func TestSameThing(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"the check of the program has not noticed it": {`
+			0s n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service
+			1m n1 critical lease node`,
+			"system n1 (lease n1)"},
+		"the check of the program only warns": {`
+			0s n1 warning kubelet healthz
+			1m n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,
+			"system n1 (kubelet n1)"},
+		"the check on another node": {`
+			0s n2 critical kubelet healthz form=not-running
+			0s n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,
+			"system n1, kubelet n2"},
+		"the node asks another API server": {`
+			0s n1 critical apiserver n2:6443
+			0s n1 critical system units form=failed-service breaks=apiserver unit=kube-apiserver.service`,
+			"system n1 (apiserver n1)"},
+	})
+}

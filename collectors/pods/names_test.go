@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"fmt"
 	"maps"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 func TestCrashHasNamesAndTerminationMessage(t *testing.T) {
@@ -26,5 +28,21 @@ func TestCrashHasNamesAndTerminationMessage(t *testing.T) {
 	want := fault.Names{fault.ContainerBlank: "dns", fault.ImageBlank: "coredns:1", fault.WorkloadBlank: "deployment/core-dns"}
 	if !maps.Equal(got.Names, want) || got.Log == nil || got.Log.Text != "panic: token=***" {
 		t.Errorf("names %v, line %v", got.Names, got.Log)
+	}
+}
+
+func TestStaticPodIsSameAsItsComponent(t *testing.T) {
+	for _, c := range []struct{ name, reason, want string }{
+		{"kube-scheduler", "CrashLoopBackOff", "[scheduler]"},
+		{"kube-scheduler", "ErrImagePull", "[]"},
+		{"kube-vip", "CrashLoopBackOff", "[]"},
+		{"coredns", "CrashLoopBackOff", "[]"},
+	} {
+		pod := newPod(ago(time.Hour), corev1.ConditionFalse, waitingContainer(c.reason, ""))
+		pod.Name = c.name
+		v := judge(t, []*corev1.Pod{pod}, now, nil, nil).Expect("kube-system/"+c.name, health.Critical)
+		if got := fmt.Sprint(v.SameAs); got != c.want {
+			t.Errorf("%s in %s is the same as %s, want %s", c.name, c.reason, got, c.want)
+		}
 	}
 }

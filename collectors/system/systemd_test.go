@@ -2,6 +2,7 @@ package system
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -192,5 +193,23 @@ func TestServicesThatSystemdStartsAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			checktest.Of(run, time.Minute).Run(t).Expect("failed units", c.status, c.reason)
 		})
+	}
+}
+
+func TestUnitIsSameAsItsComponent(t *testing.T) {
+	for want, units := range map[string][]brokenUnit{
+		"[cri kubelet]": {{"containerd.service", false}, {"kubelet.service", true}},
+		"[]":            {{"haproxy.service", false}, {"kubelet.service", false}},
+	} {
+		node := &checker{settings: *Check.Settings().(*settings), env: newNode(t, nil)}
+		node.CriticalUnits = []string{"haproxy.service", "containerd.service", "kubelet.service"}
+		run := func(_ context.Context, r *check.Report) error {
+			node.judgeUnits(r.About("failed units", "node test"), units)
+			return nil
+		}
+		v := checktest.Of(run, time.Minute).Run(t).Expect("failed units", health.Critical)
+		if got := fmt.Sprint(v.SameAs); got != want {
+			t.Errorf("%v are the same as %s, want %s", units, got, want)
+		}
 	}
 }

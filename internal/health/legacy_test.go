@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -92,6 +93,35 @@ func TestLegacyProgramsMatchAsAWhole(t *testing.T) {
 		r.CompleteLegacy("cp-1", time.Now())
 		if !cmp.Equal(r.Breaks, []fault.Name{test.want}) {
 			t.Errorf("%s (%s) breaks %q, want %s", r.Subject, r.Reason, r.Breaks, test.want)
+		}
+	}
+}
+
+func TestResultsOfVersion030SayWhatTheyAreTheSameAs(t *testing.T) {
+	pod := func(name string, form fault.Form, breaks fault.Name) Result {
+		return Result{Check: "pods", Subject: "kube-system/" + name, Form: form, Breaks: []fault.Name{breaks}}
+	}
+	units := func(names string) Result {
+		return Result{Check: "system", Form: fault.FailedService, Names: fault.Names{fault.AllUnits: names}}
+	}
+	for _, test := range []struct {
+		result Result
+		want   string
+	}{
+		{pod("etcd-ip-10-0-0-1", fault.Crashes, fault.Etcd), "[etcd]"},
+		{pod("kube-scheduler-cp-1", fault.NeverRan, fault.Scheduler), "[]"},
+		{pod("kube-vip-cp-1", fault.Crashes, fault.APIServer), "[]"},
+		{pod("etcd-backup-x2x4b", fault.Crashes, fault.Nothing), "[]"},
+		{units("containerd.service kubelet.service"), "[cri kubelet]"},
+		{units("haproxy.service kubelet.service"), "[]"},
+		{Result{Check: "smoke", Form: fault.Webhook, Names: fault.Names{fault.WebhookBlank: "policy"}}, "[admission policy]"},
+	} {
+		r := test.result
+		r.Status = Critical
+		r.Describe("it fails", "")
+		r.CompleteLegacy("cp-1", time.Now())
+		if got := fmt.Sprint(r.SameAs); got != test.want {
+			t.Errorf("%+v is the same as %s, want %s", test.result, got, test.want)
 		}
 	}
 }
