@@ -344,3 +344,33 @@ func TestForms(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredCertificateBreaksItsUser(t *testing.T) {
+	n := fakeNode{t, t.TempDir()}
+	authority := n.issue("/data", "own")
+	for _, name := range []string{"scheduler", "scheduler-backup"} {
+		_, err := authority.Issue(name, real.CertOptions{NotAfter: time.Now().Add(day)})
+		try.Must(t, err)
+	}
+	s := Check.Settings().(*settings)
+	s.Paths = []pattern{"/data/scheduler*.crt", "/etcd/missing.crt"}
+	env := checktest.Env()
+	env.Files.Root = n.root
+	env.Files.Proc = env.Files.Path("proc")
+	c := checktest.Start(t, s, env)
+	c.Now = func() time.Time { return time.Now().Add(2 * day) }
+	got := c.Run(t)
+	for _, test := range []struct {
+		path   string
+		status health.Status
+		breaks []fault.Name
+	}{
+		{"/data/scheduler.crt", health.Critical, []fault.Name{fault.Scheduler}},
+		{"/data/scheduler-backup.crt", health.Critical, nil},
+		{"/etcd/missing.crt", health.Warning, []fault.Name{fault.Nothing}},
+	} {
+		if v := got.Expect(test.path, test.status); !slices.Equal(v.Breaks, test.breaks) {
+			t.Errorf("%s breaks %q, want %q", test.path, v.Breaks, test.breaks)
+		}
+	}
+}

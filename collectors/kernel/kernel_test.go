@@ -279,3 +279,14 @@ func TestKillBreaksOnlyWhatItsVictimProvides(t *testing.T) {
 		}
 	}
 }
+
+func TestFullNeighbourTableIsExhausted(t *testing.T) {
+	env, write := newNode(t)
+	write(6, "booted")
+	c := checktest.Start(t, Check.Settings(), env)
+	c.Run(t)
+	write(4, slices.Repeat([]string{"neighbour: arp_cache: neighbor table overflow!"}, 10)...)
+	if v := c.Run(t).Expect("neighbour table", health.Warning); !v.Exhausted {
+		t.Errorf("got %+v", v)
+	}
+}
