@@ -1,8 +1,8 @@
 package diagnosis_test
 
 import (
-	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,60 +27,101 @@ var chanceWarnings = []diagnosis.Problem{
 	{Check: "kernel", Fault: fault.Hardware, Subject: "GPU 0000:3b:00", Status: health.Warning, Reason: "GPU 0000:3b:00 reports an error (Xid): 1 in the last 10 min"},
 }
 
-// TestChanceWarnings adds one fresh problem that has nothing to do with an incident, on any node. The
-// first cause stays the same in 98 % of the cases. In the others the problem is on a node that has a
-// problem of the incident, and could well be its cause.
+// TestChanceWarnings adds one problem that has nothing to do with an incident to a node that has a part in it, shortly
+// before it began. In the few cases in which that becomes the first cause, it could well be one. Then the status has to say
+// "probably", unless its effects use it directly, or its check says that it breaks them.
 func TestChanceWarnings(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
 	cases, same := 0, 0
 	for _, one := range readIncidents(t) {
-		want, severity := firstCause(&one.status)
-		if want == "" {
+		want := firstCause(&one.status)
+		if want == nil {
 			continue
 		}
-		began := firstFreshProblem(&one.status).Add(-40 * time.Second)
-		var reporting []string
-		for _, n := range one.status.Nodes {
-			if n.Up {
-				reporting = append(reporting, n.Node)
+		for _, warning := range chancesIn(&one.status) {
+			if warning.Status.WorseThan(want.Severity) {
+				continue
 			}
-		}
-		for range 3 {
-			for _, warning := range chanceWarnings {
-				warning.Node = reporting[random.IntN(len(reporting))]
-				warning.Since = began
-				if hasResult(&one.status, &warning) || warning.Status.WorseThan(severity) {
-					continue
-				}
-				changed := one.status
-				changed.Problems = append(slices.Clone(one.status.Problems), warning)
-				cases++
-				got, _ := firstCause(&changed)
-				if got == want {
-					same++
-				} else {
-					t.Logf("%s with %s on %s: %q, without %q", one.name, warning.Subject, warning.Node, got, want)
-				}
+			changed := one.status
+			changed.Problems = append(slices.Clone(one.status.Problems), warning)
+			cases++
+			got := firstCause(&changed)
+			switch {
+			case got.ID == want.ID:
+				same++
+			case !isHonest(got, &warning):
+				t.Errorf("%s with %s on %s: %s in place of %s. %s", one.name, warning.Subject, warning.Node, got.ID, want.ID, got.Why)
 			}
 		}
 	}
 	t.Logf("the first cause stays the same in %d of %d cases", same, cases)
-	if 100*same < 98*cases {
-		t.Error("that is less than 98 %")
+	if 100*same < 99*cases {
+		t.Error("that is less than 99 %")
 	}
+}
+
+// chancesIn returns each of the chanceWarnings, on each sick node, at several times before the incident.
+func chancesIn(s *diagnosis.Status) (all []diagnosis.Problem) {
+	began := firstFreshProblem(s)
+	for _, node := range sickNodes(s) {
+		for _, warning := range chanceWarnings {
+			warning.Node = node
+			for _, earlier := range []time.Duration{time.Minute, 5 * time.Minute} {
+				warning.Since = began.Add(-earlier)
+				if !hasResult(s, &warning) {
+					all = append(all, warning)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// sickNodes returns the nodes that report a problem. Of many it returns those with the worst.
+func sickNodes(s *diagnosis.Status) (nodes []string) {
+	const enough = 8
+	up := s.NodesUp()
+	for _, p := range s.Problems {
+		if len(nodes) < enough && slices.Contains(up, p.Node) && !slices.Contains(nodes, p.Node) {
+			nodes = append(nodes, p.Node)
+		}
+	}
+	return nodes
+}
+
+// isHonest reports whether a cause claims no more of a chance warning than the data allow.
+func isHonest(cause *diagnosis.Cause, warning *diagnosis.Problem) bool {
+	isTheWarning := slices.ContainsFunc(cause.Problems(), func(p diagnosis.Problem) bool {
+		return p.Node == warning.Node && p.Subject == warning.Subject
+	})
+	if !isTheWarning || len(cause.Effects) == 0 || strings.Contains(cause.Why, "probably") {
+		return true
+	}
+	for _, effect := range cause.Effects {
+		isStated := slices.ContainsFunc(cause.Problems(), func(p diagnosis.Problem) bool { return slices.Contains(p.Breaks, effect.Fault()) })
+		if !isStated && !usesDirectly(effect.Fault(), cause.Fault()) {
+			return false
+		}
+	}
+	return true
+}
+
+func usesDirectly(user, used fault.Name) bool {
+	return slices.ContainsFunc(collectors.Faults(), func(k *fault.Kind) bool {
+		return k.Name == user && slices.ContainsFunc(k.Needs(), func(use fault.Use) bool { return use.Fault == used })
+	})
 }
 
 // prepared is for tests that need thousands of engines.
 var prepared = diagnosis.New(collectors.Faults())
 
-// firstCause returns the ID of the first cause, and the worst status of it and its effects.
-func firstCause(s *diagnosis.Status) (id string, severity health.Status) {
+// firstCause returns nil if there is none.
+func firstCause(s *diagnosis.Status) *diagnosis.Cause {
 	status := *s
 	prepared.Fresh().Diagnose(&status)
 	if len(status.Causes) == 0 {
-		return "", health.OK
+		return nil
 	}
-	return status.Causes[0].ID, status.Causes[0].Severity
+	return &status.Causes[0]
 }
 
 // firstFreshProblem returns when the incident began to show. Older problems have nothing to do with it.
