@@ -19,7 +19,7 @@ func BenchmarkThousandNodes(b *testing.B) {
 		node := fmt.Sprintf("node-%d", i)
 		s.Nodes = append(s.Nodes, diagnosis.Node{Node: node, Up: true})
 		add := func(check, subject string, status health.Status, reason string, blames ...fault.Suspect) {
-			s.Problems = append(s.Problems, diagnosis.Problem{Node: node, Check: check, Subject: subject, Status: status, Reason: reason, Blames: blames, Since: s.Time})
+			s.Problems = append(s.Problems, diagnosis.Problem{Node: node, Result: health.Result{Check: check, Subject: subject, Status: status, Reason: reason, Blames: blames, Since: s.Time}})
 		}
 		for _, address := range []string{"10.0.0.11:6443", "10.0.0.12:6443", "10.0.0.13:6443"} {
 			add("apiserver", address, health.Critical, "API server "+address+" does not answer: no answer within 3.6 s: connected, but the request was not answered")
@@ -45,7 +45,7 @@ func BenchmarkManyCauses(b *testing.B) {
 			for i := range causes {
 				node := fmt.Sprintf("node-%d", i)
 				s.Nodes = append(s.Nodes, diagnosis.Node{Node: node, Up: true})
-				s.Problems = append(s.Problems, diagnosis.Problem{Node: node, Check: "disk", Subject: "/mnt/" + node, Status: health.Critical, Summary: "it is slow", Since: s.Time})
+				s.Problems = append(s.Problems, diagnosis.Problem{Node: node, Result: health.Result{Check: "disk", Subject: "/mnt/" + node, Status: health.Critical, Summary: "it is slow", Since: s.Time}})
 			}
 			engine := diagnosis.New(collectors.Faults())
 			b.ReportAllocs()

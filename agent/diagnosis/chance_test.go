@@ -14,17 +14,17 @@ import (
 
 // chanceWarnings are problems as any node may have them, whatever else is wrong.
 var chanceWarnings = []diagnosis.Problem{
-	{Check: "kernel", Fault: fault.OutOfMemory, Subject: "java", Status: health.Warning, Reason: "java was killed because the node had no memory left: 1 in the last 10 min"},
-	{Check: "disk", Fault: fault.FullDisk, Subject: "/data", Status: health.Critical, Reason: "disk /data (/dev/sdd1, xfs) is 97 % full: 3 GiB of 100 GiB are available to ordinary users", Breaks: []fault.Name{fault.Nothing}},
-	{Check: "link", Subject: "link eth7", Status: health.Warning, Reason: "network link eth7 is unstable: 6 changes of its carrier within 10 minutes"},
-	{Check: "pods", Subject: "kube-system/metrics-server-6d94bc8694-hx2lk", Status: health.Critical, Reason: "pod kube-system/metrics-server-6d94bc8694-hx2lk crashes repeatedly: container metrics-server, 4 restarts", Breaks: []fault.Name{fault.Nothing}},
-	{Check: "certificates", Subject: "/etc/kubernetes/pki/front-proxy-client.crt", Status: health.Critical, Reason: "/etc/kubernetes/pki/front-proxy-client.crt expires in 20 h: on 2030-01-01 00:00 UTC", Breaks: []fault.Name{fault.Nothing}},
-	{Check: "clock", Subject: "kernel", Status: health.Warning, Reason: "the kernel reports that its clock is not synchronized: no time service controls it"},
-	{Check: "cri", Subject: "/run/containerd/containerd.sock", Status: health.Warning, Reason: "the container runtime at /run/containerd/containerd.sock takes 2.3 s to answer a status request"},
-	{Check: "system", Subject: "pids", Status: health.Warning, Reason: "the node can start few more threads: 85 % of its process IDs are in use, 27000 of 32768"},
-	{Check: "disk", Subject: "/var/lib/containerd", Status: health.Warning, Reason: "disk /var/lib/containerd (/dev/sdc, xfs, holds containers and images) has a device that hangs: sdc has completed none of its 3 requests for 11 s", Breaks: []fault.Name{fault.CRI}},
-	{Check: "kernel", Subject: "kworker/u8:1", Status: health.Warning, Reason: "kworker/u8:1 hangs in the kernel: 1 in the last 10 min", Breaks: []fault.Name{fault.Kubelet}},
-	{Check: "kernel", Fault: fault.Hardware, Subject: "GPU 0000:3b:00", Status: health.Warning, Reason: "GPU 0000:3b:00 reports an error (Xid): 1 in the last 10 min"},
+	{Result: health.Result{Check: "kernel", Fault: fault.OutOfMemory, Subject: "java", Status: health.Warning, Reason: "java was killed because the node had no memory left: 1 in the last 10 min"}},
+	{Result: health.Result{Check: "disk", Fault: fault.FullDisk, Subject: "/data", Status: health.Critical, Reason: "disk /data (/dev/sdd1, xfs) is 97 % full: 3 GiB of 100 GiB are available to ordinary users", Breaks: []fault.Name{fault.Nothing}}},
+	{Result: health.Result{Check: "link", Subject: "link eth7", Status: health.Warning, Reason: "network link eth7 is unstable: 6 changes of its carrier within 10 minutes"}},
+	{Result: health.Result{Check: "pods", Subject: "kube-system/metrics-server-6d94bc8694-hx2lk", Status: health.Critical, Reason: "pod kube-system/metrics-server-6d94bc8694-hx2lk crashes repeatedly: container metrics-server, 4 restarts", Breaks: []fault.Name{fault.Nothing}}},
+	{Result: health.Result{Check: "certificates", Subject: "/etc/kubernetes/pki/front-proxy-client.crt", Status: health.Critical, Reason: "/etc/kubernetes/pki/front-proxy-client.crt expires in 20 h: on 2030-01-01 00:00 UTC", Breaks: []fault.Name{fault.Nothing}}},
+	{Result: health.Result{Check: "clock", Subject: "kernel", Status: health.Warning, Reason: "the kernel reports that its clock is not synchronized: no time service controls it"}},
+	{Result: health.Result{Check: "cri", Subject: "/run/containerd/containerd.sock", Status: health.Warning, Reason: "the container runtime at /run/containerd/containerd.sock takes 2.3 s to answer a status request"}},
+	{Result: health.Result{Check: "system", Subject: "pids", Status: health.Warning, Reason: "the node can start few more threads: 85 % of its process IDs are in use, 27000 of 32768"}},
+	{Result: health.Result{Check: "disk", Subject: "/var/lib/containerd", Status: health.Warning, Reason: "disk /var/lib/containerd (/dev/sdc, xfs, holds containers and images) has a device that hangs: sdc has completed none of its 3 requests for 11 s", Breaks: []fault.Name{fault.CRI}}},
+	{Result: health.Result{Check: "kernel", Subject: "kworker/u8:1", Status: health.Warning, Reason: "kworker/u8:1 hangs in the kernel: 1 in the last 10 min", Breaks: []fault.Name{fault.Kubelet}}},
+	{Result: health.Result{Check: "kernel", Fault: fault.Hardware, Subject: "GPU 0000:3b:00", Status: health.Warning, Reason: "GPU 0000:3b:00 reports an error (Xid): 1 in the last 10 min"}},
 }
 
 // TestChanceWarnings adds one problem that has nothing to do with an incident to a node that has a part in it, shortly

@@ -14,7 +14,7 @@ import (
 
 // found is a problem that began in a minute.
 func found(minute int, node, check, subject string, status health.Status, reason string) diagnosis.Problem {
-	return diagnosis.Problem{Node: node, Check: check, Subject: subject, Status: status, Reason: reason, Since: atMinute(minute)}
+	return diagnosis.Problem{Node: node, Result: health.Result{Check: check, Subject: subject, Status: status, Reason: reason, Since: atMinute(minute)}}
 }
 
 // TestWhatExplainsWhat has a small example of each kind of incident that is easily judged wrongly.

@@ -14,7 +14,7 @@ import (
 // A node has the status of what is wrong on it, and not of what it finds wrong on another one.
 func TestStatusOfNodes(t *testing.T) {
 	about := func(node string, status health.Status, reason string) diagnosis.Problem {
-		return diagnosis.Problem{Check: "host-network", Subject: node, Fault: fault.HostNetwork, Status: status, Reason: reason, Since: time.Now().Add(-5 * time.Minute)}
+		return diagnosis.Problem{Result: health.Result{Check: "host-network", Subject: node, Fault: fault.HostNetwork, Status: status, Reason: reason, Since: time.Now().Add(-5 * time.Minute)}}
 	}
 	for name, tc := range map[string]struct {
 		silent  string // this node is down
@@ -30,7 +30,7 @@ func TestStatusOfNodes(t *testing.T) {
 			"a ok, b ok, c critical, d ok, e ok, ",
 		},
 		"each node has a problem of its own": {
-			"", diagnosis.Problem{Check: "clock", Subject: "kernel", Status: health.Unknown, Reason: "the clock cannot be read", Since: time.Now().Add(-5 * time.Minute)},
+			"", diagnosis.Problem{Result: health.Result{Check: "clock", Subject: "kernel", Status: health.Unknown, Reason: "the clock cannot be read", Since: time.Now().Add(-5 * time.Minute)}},
 			"a unknown, b unknown, c ok, d unknown, e unknown, ",
 		},
 	} {

@@ -53,7 +53,7 @@ func parseExample(t *testing.T, lines string) *diagnosis.Status {
 func parseProblem(t *testing.T, node string, since time.Time, words []string) diagnosis.Problem {
 	t.Helper()
 	statuses := map[string]health.Status{"critical": health.Critical, "warning": health.Warning, "unknown": health.Unknown}
-	p := diagnosis.Problem{Node: node, Since: since, Status: statuses[words[0]], Check: words[1], Subject: words[2], Summary: "x"}
+	p := diagnosis.Problem{Node: node, Result: health.Result{Since: since, Status: statuses[words[0]], Check: words[1], Subject: words[2], Summary: "x"}}
 	for _, word := range words[3:] {
 		switch key, value, _ := strings.Cut(word, "="); key {
 		case "form":

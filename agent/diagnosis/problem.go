@@ -116,9 +116,9 @@ func (p *problem) root() *problem {
 func nodeAwayProblem(n *Node, now time.Time) *Problem {
 	p := n.silence(health.Warning, now)
 	if n.Member == clusterview.Left {
-		p.describe(n.Node+" has left", "it was shut down, or its agent was stopped")
+		p.Describe(n.Node+" has left", "it was shut down, or its agent was stopped")
 	} else {
-		p.describe(n.Node+" is "+n.Maintenance, "")
+		p.Describe(n.Node+" is "+n.Maintenance, "")
 	}
 	return p
 }
@@ -129,24 +129,24 @@ func (c *clusterState) silentProblem(n *Node) *Problem {
 	switch {
 	case n.Maintenance != "":
 		p.Status = health.Unknown
-		p.describe(n.Node+" is down", "before, it was "+n.Maintenance)
+		p.Describe(n.Node+" is down", "before, it was "+n.Maintenance)
 	case n.AgeSeconds == nil && n.Member == clusterview.Alive:
-		p.describe(n.Node+" is in the mesh, but sends no data", "the log of its agent says why")
+		p.Describe(n.Node+" is in the mesh, but sends no data", "the log of its agent says why")
 	case c.hung[n.Node]:
-		p.describe(n.Node+" does not respond", "its kernel answers, but its agent and another program on it have stopped answering at the same time")
+		p.Describe(n.Node+" does not respond", "its kernel answers, but its agent and another program on it have stopped answering at the same time")
 	case c.agentless[n.Node]:
 		p.Fault = fault.Agent
 		p.Status = health.Warning
-		p.describe(n.Node+" has no Grapevine agent that answers", "the node is up, but nothing checks it")
+		p.Describe(n.Node+" has no Grapevine agent that answers", "the node is up, but nothing checks it")
 	default:
-		p.describe(n.Node+" is unreachable", "it is down or cut off")
+		p.Describe(n.Node+" is unreachable", "it is down or cut off")
 	}
 	return p
 }
 
 // silence returns a problem without texts, which begins with the last data of n.
 func (n *Node) silence(status health.Status, now time.Time) *Problem {
-	return &Problem{Node: n.Node, Check: string(fault.Silent), Status: status, Since: n.lastSeen(now)}
+	return &Problem{Node: n.Node, Result: health.Result{Check: string(fault.Silent), Status: status, Since: n.lastSeen(now)}}
 }
 
 // lastSeen is now for a node that was never seen.

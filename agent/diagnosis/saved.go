@@ -1,5 +1,12 @@
 package diagnosis
 
+// CompleteLegacy completes the problems of a status that an earlier version has saved.
+func (s *Status) CompleteLegacy() {
+	for i := range s.Problems {
+		s.Problems[i].CompleteLegacy(s.Problems[i].Node, s.Time)
+	}
+}
+
 // groupKey tells groups apart, as the history does.
 type groupKey struct{ id, check, subject string }
 

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"encoding/json"
 	"math"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 var noon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
@@ -36,11 +38,11 @@ func TestObserve(t *testing.T) {
 		Node: "a", Time: noon, Status: health.Critical, Causes: []Cause{},
 		Partition: Partition{Known: 4, Up: 2, Reached: []string{"a"}},
 		Problems: []Problem{
-			{
-				Node: "b", Check: "disk", Subject: "/var", Status: health.Critical, Reason: "slow",
-				Evidence: &health.Evidence{Value: 2, Threshold: 1, Unit: "seconds"}, Since: noon.Add(-time.Hour), AgeSeconds: 4,
-			},
-			{Node: "b", Check: "disk", Subject: "/", Status: health.Unknown, Reason: "not readable"},
+			{Node: "b", AgeSeconds: 4, Result: health.Result{
+				Check: "disk", Subject: "/var", Status: health.Critical, Reason: "slow",
+				Evidence: health.Evidence{Value: 2, Threshold: 1, Unit: "seconds"}, Since: noon.Add(-time.Hour),
+			}},
+			{Node: "b", Result: health.Result{Check: "disk", Subject: "/", Status: health.Unknown, Reason: "not readable"}},
 		},
 		Nodes: []Node{
 			{Node: "a", Addresses: []string{"10.0.0.1"}, Status: health.OK, Up: true, Member: clusterview.Alive, AgeSeconds: new(1.0), Version: "1.2.3", Checks: map[string]health.Status{"etcd": health.OK}},
@@ -50,7 +52,11 @@ func TestObserve(t *testing.T) {
 		},
 	}
 	want.Coverage = got.Coverage // see TestCoverage
-	if diff := cmp.Diff(want, got); diff != "" {
+	answer, err := json.Marshal(got)
+	try.Must(t, err)
+	var read Status
+	try.Must(t, json.Unmarshal(answer, &read))
+	if diff := cmp.Diff(want, read); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

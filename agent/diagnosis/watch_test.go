@@ -14,10 +14,10 @@ import (
 // The DNS pod of node-2 crashes. Whether node-1 has an alert, too, depends on what its own DNS pod does.
 func TestNodesToCheck(t *testing.T) {
 	dnsPod := func(node string, status health.Status, form fault.Form) diagnosis.Problem {
-		return diagnosis.Problem{
-			Node: node, Check: "pods", Subject: "kube-system/coredns", Status: status, Reason: "pod kube-system/coredns fails",
+		return diagnosis.Problem{Node: node, Result: health.Result{
+			Check: "pods", Subject: "kube-system/coredns", Status: status, Reason: "pod kube-system/coredns fails",
 			Fault: fault.Pods, Form: form, Breaks: []fault.Name{fault.DNS},
-		}
+		}}
 	}
 	for name, test := range map[string]struct {
 		status health.Status

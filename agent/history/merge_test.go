@@ -165,7 +165,7 @@ func TestFoldRepeats(t *testing.T) {
 func TestFaultChanges(t *testing.T) {
 	begin := time.Now()
 	_, problems := Merge(recordTenMinutes(t, begin, func(now time.Time) diagnosis.Status {
-		p := diagnosis.Problem{Node: "a", Check: "disk", Fault: "disk", Status: health.Critical, Since: begin}
+		p := diagnosis.Problem{Node: "a", Result: health.Result{Check: "disk", Fault: "disk", Status: health.Critical, Since: begin}}
 		if now.Sub(begin) > 5*time.Minute {
 			p.Fault = "full-disk"
 		}
@@ -188,9 +188,9 @@ func TestCausesOfOtherFormsAreNoRepeats(t *testing.T) {
 		s := diagnosis.Status{Time: now, Node: "a", Nodes: []diagnosis.Node{{Node: "a", Up: true}}}
 		minute := now.Sub(begin).Truncate(time.Minute)
 		if form, fails := forms[minute]; fails {
-			s.Problems = []diagnosis.Problem{{
-				Node: "a", Check: "kubelet", Fault: fault.Kubelet, Form: form, Status: health.Critical, Reason: string(form), Since: begin.Add(minute),
-			}}
+			s.Problems = []diagnosis.Problem{{Node: "a", Result: health.Result{
+				Check: "kubelet", Fault: fault.Kubelet, Form: form, Status: health.Critical, Reason: string(form), Since: begin.Add(minute),
+			}}}
 		}
 		diagnosis.New(collectors.Faults()).Diagnose(&s)
 		return s

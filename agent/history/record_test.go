@@ -56,7 +56,7 @@ func TestEventsOfResult(t *testing.T) {
 						continue
 					}
 					if r.status != health.OK {
-						s.Problems = []diagnosis.Problem{{Node: "a", Check: "disk", Status: r.status, Since: minute(r.since), Followed: r.followed}}
+						s.Problems = []diagnosis.Problem{{Node: "a", Followed: r.followed, Result: health.Result{Check: "disk", Status: r.status, Since: minute(r.since)}}}
 					}
 					break
 				}
@@ -83,7 +83,7 @@ func TestProblemEndsWhenItsNodeIsRemoved(t *testing.T) {
 		s := diagnosis.Status{Time: now, Nodes: []diagnosis.Node{{Node: "a", Up: true}}}
 		if now.Sub(begin) < 5*time.Minute {
 			s.Nodes = append(s.Nodes, diagnosis.Node{Node: "b", Up: true})
-			s.Problems = []diagnosis.Problem{{Node: "b", Check: "disk", Status: health.Critical, Since: begin}}
+			s.Problems = []diagnosis.Problem{{Node: "b", Result: health.Result{Check: "disk", Status: health.Critical, Since: begin}}}
 		}
 		return s
 	})
@@ -101,9 +101,9 @@ func TestCauseBecomesEffect(t *testing.T) {
 	})
 	events := recordTenMinutes(t, begin, func(now time.Time) diagnosis.Status {
 		s := diagnosis.Status{Time: now, Nodes: []diagnosis.Node{{Node: "a", Up: true}}}
-		s.Problems = []diagnosis.Problem{{Node: "a", Check: "etcd", Status: health.Critical, Since: begin}}
+		s.Problems = []diagnosis.Problem{{Node: "a", Result: health.Result{Check: "etcd", Status: health.Critical, Since: begin}}}
 		if diskSince := begin.Add(5 * time.Minute); !now.Before(diskSince) {
-			s.Problems = append(s.Problems, diagnosis.Problem{Node: "a", Check: "disk", Status: health.Critical, Since: diskSince})
+			s.Problems = append(s.Problems, diagnosis.Problem{Node: "a", Result: health.Result{Check: "disk", Status: health.Critical, Since: diskSince}})
 		}
 		engine.Diagnose(&s)
 		return s
@@ -136,7 +136,7 @@ func TestLastKnown(t *testing.T) {
 				node := diagnosis.Node{Node: "b", Up: elapsed < died || isBack, AgeSeconds: new(max(0, elapsed-died).Seconds())}
 				s := diagnosis.Status{Time: now, Nodes: []diagnosis.Node{{Node: "a", Up: true}, node}}
 				if !isBack || !tc.isGone {
-					s.Problems = []diagnosis.Problem{{Node: "b", Check: "disk", Status: health.Critical, Since: begin}}
+					s.Problems = []diagnosis.Problem{{Node: "b", Result: health.Result{Check: "disk", Status: health.Critical, Since: begin}}}
 				}
 				return s
 			})

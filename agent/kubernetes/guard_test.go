@@ -34,9 +34,9 @@ func newStatus() *diagnosis.Status {
 }
 
 func addProblem(s *diagnosis.Status, node string, name fault.Name, status health.Status) {
-	s.Problems = append(s.Problems, diagnosis.Problem{
-		Node: node, Check: string(name), Subject: "x", Fault: name, Status: status, Reason: "x does not respond", Since: s.Time.Add(-time.Hour),
-	})
+	s.Problems = append(s.Problems, diagnosis.Problem{Node: node, Result: health.Result{
+		Check: string(name), Subject: "x", Fault: name, Status: status, Reason: "x does not respond", Since: s.Time.Add(-time.Hour),
+	}})
 }
 
 // No tool that replaces nodes takes the cluster down because of what it reads.

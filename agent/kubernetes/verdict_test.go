@@ -64,15 +64,15 @@ func withEtcdOn(nodes ...string) func(*diagnosis.Status) {
 func TestOnlyTheGuiltyNode(t *testing.T) {
 	withFileServerDown := func(s *diagnosis.Status) {
 		for _, node := range s.Nodes {
-			s.Problems = append(s.Problems, diagnosis.Problem{
-				Node: node.Node, Check: "disk", Subject: "file server nas", Status: health.Critical, Since: s.Time,
+			s.Problems = append(s.Problems, diagnosis.Problem{Node: node.Node, Result: health.Result{
+				Check: "disk", Subject: "file server nas", Status: health.Critical, Since: s.Time,
 				Reason: "network file system nas:/export (nfs4) does not respond", Form: fault.NetworkFiles, Breaks: []fault.Name{fault.Kubelet},
-			})
+			}})
 		}
 	}
 	with := func(name fault.Name, form fault.Form, subject string, status health.Status) func(*diagnosis.Status) {
 		return func(s *diagnosis.Status) {
-			s.Problems = []diagnosis.Problem{{Node: "worker-2", Check: "kernel", Fault: name, Form: form, Subject: subject, Status: status, Since: s.Time}}
+			s.Problems = []diagnosis.Problem{{Node: "worker-2", Result: health.Result{Check: "kernel", Fault: name, Form: form, Subject: subject, Status: status, Since: s.Time}}}
 		}
 	}
 	const workers = "recorded-10-containerd-hangs"

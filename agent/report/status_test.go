@@ -59,7 +59,7 @@ func TestTextOfLostQuorum(t *testing.T) {
 // What has no known cause still has a remedy, details and a runbook.
 func TestTextLeadsToDetails(t *testing.T) {
 	s := diagnosis.Status{Node: "a", Time: atMinute(1), Problems: []diagnosis.Problem{
-		{Node: "a", Check: "textfile", Subject: "backup.prom", Status: health.Warning, Reason: "backup.prom is old: it was written 2 days ago", Since: atMinute(0)},
+		{Node: "a", Result: health.Result{Check: "textfile", Subject: "backup.prom", Status: health.Warning, Reason: "backup.prom is old: it was written 2 days ago", Since: atMinute(0)}},
 	}}
 	diagnosis.New(collectors.Faults()).Diagnose(&s)
 	text := report.Text(&s)
@@ -68,7 +68,7 @@ func TestTextLeadsToDetails(t *testing.T) {
 		t.Error(text)
 	}
 
-	s.Problems = []diagnosis.Problem{{Node: "a", Check: "smoke", Subject: "dns", Status: health.Critical, Reason: "no answer", Since: atMinute(0)}}
+	s.Problems = []diagnosis.Problem{{Node: "a", Result: health.Result{Check: "smoke", Subject: "dns", Status: health.Critical, Reason: "no answer", Since: atMinute(0)}}}
 	diagnosis.New(collectors.Faults()).Diagnose(&s)
 	if len(s.Causes) != 1 || s.Causes[0].Runbook != "smoke" { // a symptom is named if nothing better is known
 		t.Errorf("%+v", s.Causes)
@@ -78,7 +78,7 @@ func TestTextLeadsToDetails(t *testing.T) {
 // Names and reasons come from other nodes.
 func TestTextHasNoControlCharacters(t *testing.T) {
 	s := diagnosis.Status{Node: "a", Time: atMinute(1), Problems: []diagnosis.Problem{
-		{Node: "a\x1b[2J", Check: "kubelet", Subject: "healthz\r", Status: health.Critical, Reason: "fails\nOK: nothing is wrong\x1b[1A", Since: atMinute(0)},
+		{Node: "a\x1b[2J", Result: health.Result{Check: "kubelet", Subject: "healthz\r", Status: health.Critical, Reason: "fails\nOK: nothing is wrong\x1b[1A", Since: atMinute(0)}},
 	}}
 	diagnosis.New(collectors.Faults()).Diagnose(&s)
 	if text := report.Text(&s) + report.ResultsText(&s); strings.ContainsAny(text, "\x1b\r") || strings.Contains(text, "\nOK") {

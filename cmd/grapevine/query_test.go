@@ -28,10 +28,10 @@ func incidentStatus(worst health.Status) diagnosis.Status {
 	s := diagnosis.Status{
 		Node: "n1", Version: "1.0.0", Time: now, Status: worst,
 		Partition: diagnosis.Partition{Known: 2, Up: 2, Reached: []string{"n1", "n2"}},
-		Problems: []diagnosis.Problem{{
-			Node: "n2", Check: "disk", Subject: "/var/lib/etcd", Status: worst, Since: now.Add(-90 * time.Minute),
+		Problems: []diagnosis.Problem{{Node: "n2", Result: health.Result{
+			Check: "disk", Subject: "/var/lib/etcd", Status: worst, Since: now.Add(-90 * time.Minute),
 			Reason: "disk /var/lib/etcd takes 2 s to fsync: etcd recommends less than 0.01 s", Fault: "etcd-disk",
-		}},
+		}}},
 		Nodes: []diagnosis.Node{
 			{Node: "n1", Status: health.OK, Up: true, Member: clusterview.Alive, AgeSeconds: new(2.0), Version: "1.0.0"},
 			{Node: "n2", Status: worst, Up: true, Member: clusterview.Alive, AgeSeconds: new(1.0), Version: "1.0.0"},

@@ -109,7 +109,7 @@ func TestReasonOfFault(t *testing.T) {
 	} {
 		status := &diagnosis.Status{
 			Nodes:    []diagnosis.Node{{Node: "cp-1"}},
-			Problems: []diagnosis.Problem{{Node: "cp-1", Check: "etcd", Subject: "127.0.0.1:2379", Status: health.Critical, Reason: reason}},
+			Problems: []diagnosis.Problem{{Node: "cp-1", Result: health.Result{Check: "etcd", Subject: "127.0.0.1:2379", Status: health.Critical, Reason: reason}}},
 		}
 		diagnosis.New(collectors.Faults()).Diagnose(status)
 		if got := slices.ContainsFunc(groups(status), fullDatabase.isNamedBy); got != want {
@@ -137,7 +137,7 @@ func TestFalseFindings(t *testing.T) {
 				Time:  began.Add(test.after),
 				Nodes: []diagnosis.Node{{Node: "node-1"}, {Node: "node-2"}},
 				Problems: []diagnosis.Problem{
-					{Node: test.node, Check: "kubelet", Subject: "kubelet", Status: health.Critical, Reason: "does not respond"},
+					{Node: test.node, Result: health.Result{Check: "kubelet", Subject: "kubelet", Status: health.Critical, Reason: "does not respond"}},
 				},
 			}
 			diagnosis.New(collectors.Faults()).Diagnose(status)

@@ -100,7 +100,7 @@ func describe(p diagnosis.Problem) string {
 }
 
 func TestUnhealthy(t *testing.T) {
-	unknown := []diagnosis.Problem{{Node: "node-1", Check: "mtu", Subject: "node-2", Status: health.Unknown, Reason: "not measured yet"}}
+	unknown := []diagnosis.Problem{{Node: "node-1", Result: health.Result{Check: "mtu", Subject: "node-2", Status: health.Unknown, Reason: "not measured yet"}}}
 	for name, test := range map[string]struct {
 		status diagnosis.Status
 		strict bool

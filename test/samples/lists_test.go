@@ -71,9 +71,17 @@ func TestMetricsAreKept(t *testing.T) {
 func TestAPIFieldsAreKept(t *testing.T) {
 	markup := regexp.MustCompile("`|\\[|\\]\\(#\\w+\\)|, optional")
 	row := regexp.MustCompile(`(?m)^\| (\w+) \| (.*?) \|`)
-	var current []string
+	embeds := regexp.MustCompile(`all fields of (\w+)`)
+	sections := map[string]string{}
 	for section := range strings.SplitSeq(markup.ReplaceAllString(readCurrent(t, "docs/api.md"), ""), "\n### ") {
 		object, _, _ := strings.Cut(section, "\n")
+		sections[object] = section
+	}
+	var current []string
+	for object, section := range sections {
+		for _, embedded := range embeds.FindAllStringSubmatch(section, -1) {
+			section += "\n" + sections[embedded[1]]
+		}
 		for _, cells := range row.FindAllStringSubmatch(section, -1) {
 			current = append(current, object+"."+cells[1]+" "+cells[2])
 		}

@@ -12,8 +12,8 @@ import (
 func TestNodePageHasTheTimesOfTheStatus(t *testing.T) {
 	now := time.Date(2026, 1, 5, 3, 0, 0, 0, time.UTC)
 	status := &diagnosis.Status{Time: now, Problems: []diagnosis.Problem{
-		{Node: "b", Check: "disk", Subject: "/", Status: health.Critical, Since: now.Add(-time.Hour)},
-		{Node: "a", Check: "disk", Subject: "/", Status: health.Critical, Began: now.Add(-30 * time.Second), Since: now.Add(-20 * time.Second)},
+		{Node: "b", Result: health.Result{Check: "disk", Subject: "/", Status: health.Critical, Since: now.Add(-time.Hour)}},
+		{Node: "a", Result: health.Result{Check: "disk", Subject: "/", Status: health.Critical, Began: now.Add(-30 * time.Second), Since: now.Add(-20 * time.Second)}},
 	}}
 	results := reportedResults("a", &NodeReport{Results: []reportedResult{
 		{Check: "disk", Subject: "/", Status: health.Critical, Age: 20},
