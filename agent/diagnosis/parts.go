@@ -10,6 +10,23 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
+// Groups returns the causes and the unexplained groups, each followed by its effects.
+func (s *Status) Groups() (all []*Group) {
+	for _, g := range s.roots() {
+		all = append(all, g.WithEffects()...)
+	}
+	return all
+}
+
+// WithEffects returns g, followed by all its effects and theirs.
+func (g *Group) WithEffects() []*Group {
+	all := []*Group{g}
+	for i := range g.Effects {
+		all = append(all, g.Effects[i].WithEffects()...)
+	}
+	return all
+}
+
 // MoreCauses lists the causes after the first n, without their effects.
 func (s *Status) MoreCauses(n int) (more []Group) {
 	for i := range s.Causes[min(n, len(s.Causes)):] {

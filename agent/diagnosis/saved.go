@@ -13,24 +13,14 @@ type groupKey struct{ id, check, subject string }
 // savedHistories returns the history of each group of a saved incident. Only the agent that has saved it knows them.
 func (s *Status) savedHistories() map[groupKey][]Span {
 	histories := map[groupKey][]Span{}
-	s.eachGroup(func(key groupKey, g *Group) { histories[key] = g.History })
+	for _, g := range s.Groups() {
+		histories[groupKey{g.ID, g.Check, g.Subject}] = g.History
+	}
 	return histories
 }
 
 func (s *Status) restoreHistories(histories map[groupKey][]Span) {
-	s.eachGroup(func(key groupKey, g *Group) { g.History = histories[key] })
-}
-
-// eachGroup visits the causes, the unexplained groups, and the effects of both.
-func (s *Status) eachGroup(visit func(groupKey, *Group)) {
-	var descend func(*Group)
-	descend = func(g *Group) {
-		visit(groupKey{g.ID, g.Check, g.Subject}, g)
-		for i := range g.Effects {
-			descend(&g.Effects[i])
-		}
-	}
-	for _, g := range s.roots() {
-		descend(g)
+	for _, g := range s.Groups() {
+		g.History = histories[groupKey{g.ID, g.Check, g.Subject}]
 	}
 }

@@ -47,12 +47,11 @@ func (h *History) record(s diagnosis.Status) {
 }
 
 func (h *History) recordGroups(s *diagnosis.Status) {
-	groups := map[string]*diagnosis.Group{}
-	for i := range s.Causes {
-		addGroups(groups, &s.Causes[i].Group)
-	}
-	for i := range s.Unexplained {
-		addGroups(groups, &s.Unexplained[i])
+	groups := map[string]*diagnosis.Group{} // the worst of each ID
+	for _, g := range s.Groups() {
+		if other := groups[g.ID]; other == nil || g.Status.WorseThan(other.Status) {
+			groups[g.ID] = g
+		}
 	}
 	for _, g := range groups {
 		isCause := slices.ContainsFunc(s.Causes, func(c diagnosis.Cause) bool { return c.ID == g.ID })
@@ -60,16 +59,6 @@ func (h *History) recordGroups(s *diagnosis.Status) {
 			cause.lastSeen = h.now // it is an effect now, but it has not ended
 		}
 		h.update(observation{Event: eventOf(Group, g, g.Status), followed: g.Followed})
-	}
-}
-
-// addGroups adds a group and its effects by ID. If several have the same ID, the worst counts.
-func addGroups(groups map[string]*diagnosis.Group, g *diagnosis.Group) {
-	if other := groups[g.ID]; other == nil || g.Status.WorseThan(other.Status) {
-		groups[g.ID] = g
-	}
-	for i := range g.Effects {
-		addGroups(groups, &g.Effects[i])
 	}
 }
 

@@ -14,7 +14,7 @@ const maxNamedNodes = 100
 // groupsByNode returns for each node the problems that it has, in the form in which a filter can select them.
 func groupsByNode(s *diagnosis.Status) map[string][]string {
 	byNode := map[string][]string{}
-	for _, g := range allGroups(s) {
+	for _, g := range s.Groups() {
 		word := groupWord(g)
 		for _, node := range g.Nodes {
 			if !slices.Contains(byNode[node], word) {

@@ -149,7 +149,7 @@ func closestMeasures(all []health.Measure) (closest []measure) {
 
 // addRunbooks names the runbook of each result that is not OK, as the diagnosis has found it.
 func (p *nodePage) addRunbooks(status *diagnosis.Status) {
-	for _, g := range allGroups(status) {
+	for _, g := range status.Groups() {
 		for i := range p.Results {
 			r := &p.Results[i]
 			coversSubject := g.Subject == "" || g.Subject == r.Subject

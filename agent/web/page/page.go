@@ -29,25 +29,6 @@ func statusOf(all diagnosis.Status, node string) diagnosis.Status {
 	return status
 }
 
-// allGroups returns the causes and the unexplained groups, each followed by its effects.
-func allGroups(s *diagnosis.Status) (all []*diagnosis.Group) {
-	for i := range s.Causes {
-		all = append(all, withEffects(&s.Causes[i].Group)...)
-	}
-	for i := range s.Unexplained {
-		all = append(all, withEffects(&s.Unexplained[i])...)
-	}
-	return all
-}
-
-func withEffects(g *diagnosis.Group) []*diagnosis.Group {
-	all := []*diagnosis.Group{g}
-	for i := range g.Effects {
-		all = append(all, withEffects(&g.Effects[i])...)
-	}
-	return all
-}
-
 // maxCauses is how many causes the page shows with what to do. All are in the JSON.
 const maxCauses = 5
 

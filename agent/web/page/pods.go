@@ -13,7 +13,7 @@ const maxPods = 100
 // podsOf lists the system pods that do not run because of a cause, as NAMESPACE/POD.
 func podsOf(cause diagnosis.Group) []string {
 	var pods []string
-	for _, g := range withEffects(&cause) {
+	for _, g := range cause.WithEffects() {
 		for _, p := range g.Problems() {
 			if p.Check == "pods" && p.Status != health.Unknown {
 				pods = append(pods, p.Subject)
