@@ -81,7 +81,8 @@ func effectClearlyBefore(cause *diagnosis.Cause, kinds []*fault.Kind) *diagnosis
 	first := slices.MinFunc(parts, func(a, b diagnosis.Problem) int { return a.Start().Compare(b.Start()) })
 	for _, effect := range allEffects(&cause.Group) {
 		for _, p := range effect.Problems() {
-			if p.Status != health.Unknown && first.Start().Sub(p.Since) > allowed {
+			hasTimeOfItsOwn := p.Status != health.Unknown && p.Form != fault.Webhook
+			if hasTimeOfItsOwn && first.Start().Sub(p.Since) > allowed {
 				return &p
 			}
 		}

@@ -78,6 +78,9 @@ func (p *problem) adopt(cause *problem) {
 // that follows from a disk that failed at 12:06, the kubelet does not follow from them.
 func skipLateLinks(c *clusterState) {
 	for _, p := range c.problems {
+		if p.original != nil && p.original.fault.Each {
+			continue // two checks name the same subject, and either may notice it first
+		}
 		for above := p.cause; above != nil; above = above.cause {
 			if above.beganClearlyAfter(p) {
 				p.cause = above.cause
@@ -152,7 +155,7 @@ func forgetPresentCauses(c *clusterState) {
 		}
 	}
 	for _, p := range c.problems {
-		if p.Followed != "" && p.cause == nil && slices.Contains(present[p.site], p.Followed) {
+		if p.cause == nil && slices.Contains(present[p.site], p.Followed) {
 			p.Followed = ""
 		}
 	}

@@ -133,6 +133,10 @@ func TestSameThing(t *testing.T) {
 			0s n1 warning kubelet healthz
 			1m n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,
 			"system n1 (kubelet n1)"},
+		"the check of the webhook notices it much later": {`
+			0s  n1 critical smoke admit form=webhook webhook=policy
+			10m n2 critical admission policy`,
+			"admission n2 (smoke n1)"},
 		"the check on another node": {`
 			0s n2 critical kubelet healthz form=not-running
 			0s n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,
