@@ -25,12 +25,10 @@ func isCoincidence(c *clusterState, l link) bool {
 	if isOfEtcd && c.isBetweenMembers(l.suspect) {
 		return false // it concerns all members
 	}
-	if l.suspect.fault.Level >= fault.Cluster {
-		return false
-	}
 	isAlone := len(c.sites[l.suspect.fault.Name]) == 1
 	isLocal := l.suspect.site == l.effect.site && l.via.role.kind != breaksFault
-	if isLocal && isAlone && len(c.sites[l.effect.fault.Name]) == severalNodes {
+	isOnSeveral := len(c.sites[l.effect.fault.Name]) == severalNodes
+	if isLocal && isAlone && isOnSeveral && l.suspect.fault.Level < fault.Cluster {
 		return true
 	}
 	isUsedEverywhere := l.via.anyNode && !l.via.guess

@@ -54,8 +54,8 @@ func (c *clusterState) followBlame(p *problem, blamed fault.Suspect) *problem {
 			isTooLate = !suspect.Start().Before(p.Start())
 		}
 		if !isTooLate && c.fitsBlame(suspect, blamed) && !isOtherEtcd(c, link{effect: p, suspect: suspect}) {
-			p.guessed = suspect.harmless && !p.harmless // its own check knows of no harm
-			return suspect                              // the check has seen the connection, so the other vetoes do not apply
+			p.guessed = suspect.harmless // its own check knows of no harm
+			return suspect               // the check has seen the connection, so the other vetoes do not apply
 		}
 	}
 	if mayBeEffect {
