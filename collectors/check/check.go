@@ -177,7 +177,7 @@ const (
 )
 
 // Kubernetes returns a client for the credentials and the server that the options select. All checks that use the same ones
-// share their connections, so nobody closes it. The error wraps ErrAbsent if there are no credentials.
+// share their connections, so a check does not close it. The error wraps ErrAbsent if there are no credentials.
 func (e *Env) Kubernetes(o kube.Options) (*kube.Client, error) {
 	if e.Clients == nil {
 		e.Clients = &kube.Pool{}

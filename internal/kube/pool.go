@@ -51,7 +51,7 @@ func (p *Pool) Close() {
 }
 
 // share returns the client of the pool if it is as good as one that was just read. Otherwise it prepares that one, and
-// keeps it. Nobody waits for the login program of somebody else, which may hang.
+// keeps it. A caller does not wait for the credential plugin of another one, which may hang.
 func (p *Pool) share(ctx context.Context, key poolKey, read *httpClient) (*httpClient, error) {
 	if p == nil {
 		return read, read.prepare(ctx)
@@ -68,7 +68,7 @@ func (p *Pool) share(ctx context.Context, key poolKey, read *httpClient) (*httpC
 	return p.add(key, read), nil
 }
 
-// add returns the client to use: somebody else may have been faster.
+// add returns the client to use: another caller may have added one meanwhile.
 func (p *Pool) add(key poolKey, client *httpClient) *httpClient {
 	p.mu.Lock()
 	defer p.mu.Unlock()

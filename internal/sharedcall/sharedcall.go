@@ -37,7 +37,7 @@ type call[T any] struct {
 	err    error
 }
 
-// keepFor is how long an answer that nobody wants stays in memory. It is longer than any call, and than the limits.
+// keepFor is how long an unused answer stays in memory. It is longer than any call, and than the limits.
 const keepFor = time.Minute
 
 // New returns Calls without answers.
