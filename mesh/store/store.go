@@ -91,6 +91,7 @@ type Node struct {
 	frame.Head
 	Snapshot *health.Snapshot // without schema and values if only results are kept
 	LastSeen time.Time        // when the node was last known to be up
+	Bytes    int              // size of the frame
 	// LastReport is what a node that has left reported before. It is nil once that report has no
 	// lease any more, and if another node has forgotten this one.
 	LastReport *Node
@@ -113,6 +114,7 @@ func (n *node) export() Node {
 		Head:       n.Head,
 		Snapshot:   n.snapshot,
 		LastSeen:   n.lastSeen,
+		Bytes:      len(n.raw),
 		LastReport: n.lastReport,
 	}
 }
