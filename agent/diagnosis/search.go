@@ -31,9 +31,12 @@ func (l link) isMilder() bool { return l.effect.Status.WorseThan(l.suspect.Statu
 func (l link) isStated() bool { return l.via.role.kind == breaksFault && len(l.via.path) == 0 }
 
 // skipped returns how many faults are between the effect and the suspect. None of them explains the effect, since the
-// nearest suspect wins.
+// nearest suspect wins. They do not speak against a suspect that names its reason, such as a duplicate address.
 func (l link) skipped() int {
-	if l.via.role.kind == isFault {
+	switch {
+	case l.suspect.namesReason():
+		return 0
+	case l.via.role.kind == isFault:
 		return max(len(l.via.path)-1, 0)
 	}
 	return len(l.via.path)

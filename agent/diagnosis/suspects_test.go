@@ -100,6 +100,10 @@ func TestWarningBehindWhatWorks(t *testing.T) {
 			0s n1,n2,n3 warning link neighbours
 			5m n2       critical service 10.96.0.1:443`,
 			"link n1 n2 n3 (service n2)"},
+		"two nodes have one address": {`
+			0s n1 warning host-network n2 form=same-address breaks=host-network
+			5s n1 critical service 10.96.0.1:443`,
+			"host-network n1 (service n1)"},
 		"a table is full": {`
 			0s n2 warning link conntrack exhausted
 			5m n2 critical service 10.96.0.1:443`,
