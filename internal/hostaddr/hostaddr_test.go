@@ -1,12 +1,12 @@
 package hostaddr
 
 import (
-	"os"
 	"testing"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/thread"
 )
 
@@ -24,9 +24,7 @@ func TestIsLoopback(t *testing.T) {
 }
 
 func TestIsOwn(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("a network namespace needs root")
-	}
+	need.Cluster(t) // for a network namespace
 	done := make(chan struct{})
 	thread.Own(func() {
 		defer close(done)
