@@ -155,9 +155,9 @@ func TestIdleSchedulerIsExcused(t *testing.T) {
 		return fmt.Sprintf(`{"spec": {"holderIdentity": %q, "leaseDurationSeconds": 3600, "renewTime": %q}}`, holder, time.Now().Add(-age).Format(metav1.RFC3339Micro))
 	}
 	for name, leases := range map[string][2]string{
-		"nobody holds the lease": {lease("", 0), lease("", 0)},
-		"the lease has expired":  {lease("cp-1", 2*time.Hour), ""},
-		"the leader is new":      {lease("cp-1", 0), lease("cp-2", 0)},
+		"the lease has no holder": {lease("", 0), lease("", 0)},
+		"the lease has expired":   {lease("cp-1", 2*time.Hour), ""},
+		"the leader is new":       {lease("cp-1", 0), lease("cp-2", 0)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pods := []string{`{"metadata": {"name": "new"}, "spec": {"schedulerName": "default-scheduler"}}`}

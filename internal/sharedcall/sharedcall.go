@@ -1,4 +1,4 @@
-// Package sharedcall makes one call for many callers, so that the load on whoever answers does not depend on their number.
+// Package sharedcall makes one call for many callers, so that the load on the server does not depend on their number.
 package sharedcall
 
 import (
