@@ -242,7 +242,7 @@ docs-check: ## Fail when the generated docs are not up to date
 # What fuzzing finds to fail stays in testdata/fuzz, and is run by make test from
 # then on. Go reports an end in the middle of an input as a failure; it is none.
 .PHONY: fuzz
-fuzz: ## Run every fuzz target (FUZZTIME=10s FUZZPKG='mesh internal/echo')
+fuzz: ## Run every fuzz target (FUZZTIME=10s FUZZPKG='mesh internal/network/echo')
 	@grep -rl --include='*_test.go' '^func Fuzz' $(FUZZPKG) | xargs -rn1 dirname | sort -u | while read -r dir; do \
 	  tmp=$$(mktemp -d); $(GO) test -c -fuzz . -o "$$tmp/fuzz" "./$$dir"; \
 	  cache="$$($(GO) env GOCACHE)/fuzz/$$($(GO) list "./$$dir")"; \

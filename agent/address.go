@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/beat"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 // ErrMoved is returned by Run when the address of this host is not the one that the other nodes know. It

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/echo"
+	"github.com/grapevine-mesh/grapevine/internal/network/echo"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/go-kit/log/level"
 	"golang.org/x/sys/unix"
 
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 )
 
 // lockStorage creates the storage path and locks it, so that no second agent reports under the same name.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/inventory"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // Metrics are the agent's own.

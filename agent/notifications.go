@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/agent/alert"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/agent/webhook"
+	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/meshhealth"
 	"github.com/grapevine-mesh/grapevine/collectors/overlay"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 	"github.com/grapevine-mesh/grapevine/mesh"
 )
 

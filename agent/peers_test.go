@@ -3,8 +3,8 @@ package agent
 import (
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // A node that reports that its address leads elsewhere is not probed there: the results would be

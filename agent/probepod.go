@@ -8,8 +8,8 @@ import (
 
 	"github.com/go-kit/log/level"
 
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 // probePodInterval is the pause between two searches for the probe pod.

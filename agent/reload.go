@@ -11,8 +11,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/schedule"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/collectors/notifications"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // Reload reads the configuration file, the keys and the certificates again, and restarts the checks whose

@@ -15,7 +15,7 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/mesh"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )

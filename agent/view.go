@@ -1,6 +1,6 @@
 package agent
 
-import "github.com/grapevine-mesh/grapevine/internal/clusterview"
+import "github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 
 // currentView returns the cluster as this node sees it. If the agent was paused, nobody gets the results from
 // before: a problem that has ended meanwhile would be reported again.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 const (

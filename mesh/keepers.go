@@ -6,7 +6,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 	"github.com/grapevine-mesh/grapevine/mesh/spread"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/savedfile"
+	"github.com/grapevine-mesh/grapevine/internal/base/savedfile"
 )
 
 // What released versions have stored about their run is read.

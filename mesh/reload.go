@@ -6,8 +6,8 @@ import (
 
 	"github.com/go-kit/log/level"
 
-	"github.com/grapevine-mesh/grapevine/internal/beat"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 const reloadInterval = 10 * time.Second

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/pki"
 	"github.com/grapevine-mesh/grapevine/mesh/credentials"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
-	"github.com/grapevine-mesh/grapevine/internal/beat"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/savedfile"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/savedfile"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 	"github.com/grapevine-mesh/grapevine/mesh/spread"
 )
 

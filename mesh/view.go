@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 	"github.com/grapevine-mesh/grapevine/mesh/frame"
 	"github.com/grapevine-mesh/grapevine/mesh/partition"
 	"github.com/grapevine-mesh/grapevine/mesh/store"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 // attemptTimeout is the limit of one attempt. It is longer than a second, after which TCP sends a

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/echo"
+	"github.com/grapevine-mesh/grapevine/internal/network/echo"
 )
 
 func (t *Task) prober() echo.Prober { return echo.Prober{Node: t.Node, Keys: t.keys} }

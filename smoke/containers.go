@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/containers"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // WithoutCluster tells users what to do if there is no API server.

@@ -9,10 +9,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // candidate is a node from which a run selects.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/grapevine-mesh/grapevine/internal/echo"
+	"github.com/grapevine-mesh/grapevine/internal/network/echo"
 )
 
 // Files in a pod.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"net"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 func isOnNode(place fault.Place) bool { return place != fault.Anywhere && place != fault.Kubectl }

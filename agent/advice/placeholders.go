@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // placeholder matches an action such as {restart kubelet}, or a value such as {node}.

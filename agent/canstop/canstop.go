@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/namelist"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/namelist"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // Question asks whether some nodes may be down at the same time.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // rebootTime is how long a control plane node that has left the mesh is expected back, if nothing else tells.

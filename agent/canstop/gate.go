@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/schedule"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
+	"github.com/grapevine-mesh/grapevine/internal/base/sharedcall"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/mask"
-	"github.com/grapevine-mesh/grapevine/internal/sharedcall"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/schedule"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // gateFor returns a gate whose view has the reports of one cluster, while the nodes answer with the state of another.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // component is a program of which the cluster needs one ready instance.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // Coverage is what a status says nothing about, even if it is OK.

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/agent/advice"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // reportedMember is a member of etcd as the agent of a node reports it.

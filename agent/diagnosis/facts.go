@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"fmt"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // maxNodesWithAllChecks is the size of a cluster up to which a status lists all checks of each node.

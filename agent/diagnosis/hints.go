@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // Hints are changes and differences that may explain a problem. They are shown, and decide no cause.

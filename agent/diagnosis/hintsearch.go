@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

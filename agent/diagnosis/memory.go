@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // recoveryTime is how long after the end of a cause its effects may take to recover, and how long

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // clusterState is a Status, prepared for the search for causes.

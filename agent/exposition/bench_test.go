@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // largeView has nodes that share one schema of families of ten series each.

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // cacheLifetime is how long a cache is used. Then all of it is dropped, which is

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // document is what the nodes of a view report, ready to be rendered.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // liveGauge is what this node says about each node of the cluster at the time of

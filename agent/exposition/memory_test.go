@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // largeNode has one family with 900 kB of text.

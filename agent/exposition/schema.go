@@ -3,8 +3,8 @@ package exposition
 import (
 	"unsafe"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // templateCache holds the templates of all families. Each name of a family has a number, which is faster to

@@ -3,7 +3,7 @@ package exposition
 import (
 	"io"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // Write renders a response and writes it to w.

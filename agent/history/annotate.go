@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 

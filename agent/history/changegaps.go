@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // Range is a part of the past.

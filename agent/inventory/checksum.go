@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/mask"
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 )
 
 // checksum returns the value by which nodes compare a file. It leaves out secrets, and is too short to confirm a guess

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // maxFiles is how many files of one kind are watched.

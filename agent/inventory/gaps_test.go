@@ -10,9 +10,9 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles/nodefilestest"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles/nodefilestest"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // gapsOf returns what the list of changes and the status learn of a node.

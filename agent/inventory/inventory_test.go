@@ -12,10 +12,10 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/mask"
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 )
 
 // item is the state of a thing that can change. Digests never leave the node.

@@ -1,6 +1,6 @@
 package inventory
 
-import "github.com/grapevine-mesh/grapevine/internal/mask"
+import "github.com/grapevine-mesh/grapevine/internal/base/mask"
 
 // maskSecrets removes what an earlier version has saved without recognizing it as a secret.
 func (s *state) maskSecrets() {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // edit fails if "hunter" is shared or saved.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 var noon = time.Date(2020, 1, 1, 12, 0, 0, 0, time.UTC)

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/post"
+	"github.com/grapevine-mesh/grapevine/internal/base/post"
 )
 
 // maxRetryAfter limits how long a server can make the agent wait.

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/common/model"
 
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 const (

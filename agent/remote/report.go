@@ -5,7 +5,7 @@ import (
 	"github.com/go-kit/log/level"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/grapevine-mesh/grapevine/internal/logging"
+	"github.com/grapevine-mesh/grapevine/internal/base/logging"
 )
 
 // report counts what one receiver does not get, and logs why.

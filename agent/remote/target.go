@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // Changes returns the changes among events, and says which are missing.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // History lists the causes among events, and then the problems that no cause describes.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/advice"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 func TestLastErrorIsTextOnTheFirstScreen(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/grapevine-mesh/grapevine/internal/screen"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 )
 
 // priority decides which blocks a screen shows if it is too small for all. Lower values come first.

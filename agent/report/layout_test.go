@@ -8,8 +8,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/advice"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/report"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 var terminal = screen.Screen{Width: 80, Height: 24}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 )
 
 // Measurement is what a check has measured for one subject.

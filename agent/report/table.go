@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // table lists groups, with their effects indented below them.

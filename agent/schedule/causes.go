@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // findCauseFinders returns for each fault the names of the checks that may find its cause: a fault

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
 )
 
 // glances is what a loop remembers of the calls of a check.Glance.

@@ -11,8 +11,8 @@ import (
 	"github.com/go-kit/log"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles/nodefilestest"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles/nodefilestest"
 )
 
 // searching is a check that takes what it does not find for absent.

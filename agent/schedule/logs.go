@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
-	"github.com/grapevine-mesh/grapevine/internal/lasterror"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 const (

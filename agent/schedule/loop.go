@@ -8,8 +8,8 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 const (

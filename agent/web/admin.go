@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-kit/log/level"
 
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 )
 
 // healthy answers 200 as long as this process serves. It does not depend on the state of

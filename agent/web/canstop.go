@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 const (

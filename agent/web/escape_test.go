@@ -10,8 +10,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const hostileName = "\"'><script>alert(1)</script>\r\n<img src=x onerror=alert(1)>"

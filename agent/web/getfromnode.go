@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/sharedcall"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/base/sharedcall"
 )
 
 const (

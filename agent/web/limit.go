@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 )
 
 const (

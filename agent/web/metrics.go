@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/grapevine-mesh/grapevine/agent/exposition"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 )
 
 // metrics answers for the whole cluster, or for the part of it that the client selects.

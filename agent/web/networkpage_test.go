@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 func TestNetworkPage(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // A node that does not have the metrics of all nodes passes scrapes on to one that

@@ -17,7 +17,7 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/grapevine-mesh/grapevine/internal/pki"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
 )
 
 // passwordHash is bcrypt of "secret" at the lowest cost.

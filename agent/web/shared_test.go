@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/exposition"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // While few clients are being answered, each gets a new response. Further ones share the newest as long as it

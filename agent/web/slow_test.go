@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // largeView makes a response of 20 MB, which no socket's buffers hold.

@@ -21,14 +21,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/grapevine-mesh/grapevine/agent/alert"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/exposition"
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/agent/web/page"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/sharedcall"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/sharedcall"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // Paths that the command line requests.

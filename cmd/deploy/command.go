@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // command returns a command that is interrupted when ctx ends, so that it can clean up.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/grapevine-mesh/grapevine/internal/imagefile"
+	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
 )
 
 // deploy installs or upgrades the agents. The chart is changed only after the image has arrived, so an earlier failure

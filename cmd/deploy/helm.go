@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"github.com/grapevine-mesh/grapevine/internal/imagefile"
+	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
 )
 
 const (

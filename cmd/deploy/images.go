@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/grapevine-mesh/grapevine/internal/imagefile"
+	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
 )
 
 var supportedArchitectures = []string{"amd64", "arm64"}

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/grapevine-mesh/grapevine/internal/imagefile"
+	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
 )
 
 // parallelNodes stays below the 10 simultaneous logins that the sshd of a jump host accepts by default.

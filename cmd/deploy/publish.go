@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 
-	"github.com/grapevine-mesh/grapevine/internal/imagefile"
+	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
 )
 
 // pushRelease pushes the images that make release has written. The last line that it prints is their name.

@@ -6,8 +6,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // containerRuntime has the shell commands for the images of a node.

@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // sshOptions make ssh fail instead of asking or hanging. Options in SSH come first, so they take precedence.

@@ -15,10 +15,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/grapevine-mesh/grapevine/agent"
-	"github.com/grapevine-mesh/grapevine/agent/webhook"
+	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
 	"github.com/grapevine-mesh/grapevine/collectors"
-	"github.com/grapevine-mesh/grapevine/internal/beat"
-	"github.com/grapevine-mesh/grapevine/internal/logging"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/logging"
 )
 
 // agentFailed is the exit code of an agent that fails after its start. Before, it is badInput.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 )
 
 // maxArgFiles also ends the expansion of a file that names itself.

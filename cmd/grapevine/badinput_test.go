@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/grapevine-mesh/grapevine/internal/pki"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
 )
 
 // runProgram runs the program as main does.

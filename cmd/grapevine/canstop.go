@@ -15,10 +15,10 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
 	"github.com/grapevine-mesh/grapevine/agent/web"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
-	"github.com/grapevine-mesh/grapevine/internal/text"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // mustNotStop is the exit code for no.

@@ -18,12 +18,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/agent/web"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // client sends requests to the first of several agents that answers.

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/advice"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 // explainChecks prints what the checks of these names measure, why that matters and what to

@@ -17,8 +17,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/agent/web"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 // historyOptions are the flags of the commands history and changes.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
 	"github.com/grapevine-mesh/grapevine/internal/containers"
-	"github.com/grapevine-mesh/grapevine/internal/imagefile"
 )
 
 // canaryCommand is what the checks docker and cri run in a container.

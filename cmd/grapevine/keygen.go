@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/grapevine-mesh/grapevine/internal/namelist"
-	"github.com/grapevine-mesh/grapevine/internal/pki"
+	"github.com/grapevine-mesh/grapevine/internal/base/namelist"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
 )
 
 func keygenCommand() *cobra.Command {

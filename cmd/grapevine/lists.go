@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/spf13/pflag"
 
-	"github.com/grapevine-mesh/grapevine/internal/namelist"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/namelist"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 )
 
 // parseListOrOne reads the entries into which a text was split. If one of them is invalid, the text is no list but a

@@ -18,8 +18,8 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/logging"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/logging"
 )
 
 // badInput is the exit code for flags, files and ports that cannot be used. For a

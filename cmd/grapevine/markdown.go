@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/screen"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 )
 
 // markdownWriter lays out a runbook for a terminal.

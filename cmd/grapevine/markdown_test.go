@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/grapevine-mesh/grapevine/internal/screen"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 )
 
 func TestLayoutMarkdown(t *testing.T) {

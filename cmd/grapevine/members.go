@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/agent/web"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 func membersCommand() *cobra.Command {

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 // maxText is how many bytes are printed of a text that comes from other nodes.

@@ -12,14 +12,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/grapevine-mesh/grapevine/agent/alert"
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/web"
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 	"github.com/grapevine-mesh/grapevine/smoke"
 	"github.com/grapevine-mesh/grapevine/test/samples"
 )
@@ -143,7 +143,7 @@ func TestJSONFieldsAreKept(t *testing.T) {
 	}
 	samples.Each(t, "json-fields.txt", func(t *testing.T, v samples.Version) {
 		for _, field := range v.Lines(t, "json-fields.txt") {
-			isOutput := !strings.HasPrefix(field, "webhook.") // agent/webhook tests its messages
+			isOutput := !strings.HasPrefix(field, "webhook.") // agent/notify/webhook tests its messages
 			if isOutput && !hasField(fields, field) {
 				t.Errorf("%q is gone", field)
 			}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/alerts"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
 )
 
 func runbookCommand() *cobra.Command {

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/logging"
+	"github.com/grapevine-mesh/grapevine/internal/base/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/containers"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
-	"github.com/grapevine-mesh/grapevine/internal/logging"
-	"github.com/grapevine-mesh/grapevine/internal/namelist"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/smoke"
 )
 

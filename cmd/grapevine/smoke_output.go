@@ -6,9 +6,9 @@ import (
 	"io"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/agent/screen"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 	"github.com/grapevine-mesh/grapevine/smoke"
 )
 

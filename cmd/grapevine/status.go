@@ -15,13 +15,13 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/report"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/collectors"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
 )
 
 // statusOptions are the flags of the command status.

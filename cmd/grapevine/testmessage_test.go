@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/agent/alert"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // ownServer is the API server of this node.

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // file is a file that holds certificates. It does not keep private keys.

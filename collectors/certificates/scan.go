@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // maxFiles limits the files that are read, and with them the series. A control plane node

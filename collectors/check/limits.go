@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // A Limit is what a measured value is compared with. Zero switches a level off.

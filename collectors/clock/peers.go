@@ -8,8 +8,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/neighbours"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // offset is how far one clock is ahead of another.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/mask"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // file checks the newest file of the node that matches a pattern.

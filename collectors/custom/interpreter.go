@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // describeStartError says why a program could not be started. For a script the reason is often its first line,

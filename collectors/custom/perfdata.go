@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // maxPerfdata limits the measurements of a script.

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
+	"github.com/grapevine-mesh/grapevine/internal/base/session"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/mask"
-	"github.com/grapevine-mesh/grapevine/internal/session"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // script is a plugin as for Nagios: exit code 0 OK, 1 warning, 2 critical, 3 unknown,

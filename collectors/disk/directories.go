@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // directory is one that has to work. Every access to it may hang in the kernel.

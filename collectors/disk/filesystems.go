@@ -13,7 +13,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/mounts"
+	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
 )
 
 // fileSystem is a mounted file system with the directories to check on it.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/mounts"
+	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
 )
 
 // newFileSystem returns a writable file system of 100 bytes with one directory, on which nothing is wrong.

@@ -4,9 +4,9 @@ import (
 	"io"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
-	"github.com/grapevine-mesh/grapevine/internal/mounts"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/base/mountinfo"
+	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // findMounts returns the mount that each path is on, and those of network file systems. If the mount

@@ -7,7 +7,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/mounts"
+	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
 )
 
 const etcdDisk = "40 22 253:2 / /var/lib/etcd rw,relatime shared:20 - ext4 /dev/mapper/vg-etcd ro\n"

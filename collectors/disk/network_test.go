@@ -15,11 +15,11 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
-	"github.com/grapevine-mesh/grapevine/internal/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/mountinfo"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
-	"github.com/grapevine-mesh/grapevine/internal/mounts"
+	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )

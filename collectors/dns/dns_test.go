@@ -16,7 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/peerprobe"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/netpath"
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 // asSeenBy returns the server for the queries of a pod, or nil if pods do not query it. pod may be nil.

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // findWrongSelector returns the selector of a Service that matches no pod, although pods of cluster DNS exist.

@@ -8,8 +8,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/miekg/dns"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 const (

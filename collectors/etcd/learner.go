@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // judgeLearner reports a member that stays a learner for longer than a join takes.

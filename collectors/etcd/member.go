@@ -16,10 +16,10 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/pki"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // member is one endpoint of etcd: how to reach it, its answers in this run, and what earlier

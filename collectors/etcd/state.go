@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // maxUnapplied is the number of committed entries that a member may still have to apply. Above it, etcd rejects writes.

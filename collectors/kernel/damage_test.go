@@ -11,7 +11,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodepods"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/mountinfo"
-	"github.com/grapevine-mesh/grapevine/internal/mounts"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/nodepods"
+	"github.com/grapevine-mesh/grapevine/internal/base/mountinfo"
+	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
 const (

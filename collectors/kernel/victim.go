@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/grapevine-mesh/grapevine/internal/cgroups"
-	"github.com/grapevine-mesh/grapevine/internal/nodepods"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/node/cgroups"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
 var victimGroup = re(`task_memcg=([^,]+)`)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // judgeConntrack reports nothing if the kernel does not track connections.

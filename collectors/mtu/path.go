@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/echo"
+	"github.com/grapevine-mesh/grapevine/internal/network/echo"
 )
 
 // path is the path to one address of a peer. All sizes are in bytes and include the IP header.

@@ -9,7 +9,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/lasterror"
+	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
 )
 
 // inContainer returns the problem with the names that its steps need, and with the termination message.

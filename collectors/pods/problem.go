@@ -10,9 +10,9 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // problem is what is wrong with a pod. Of several problems it is the one nearest to the cause.

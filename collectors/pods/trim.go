@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
-	"github.com/grapevine-mesh/grapevine/internal/nodepods"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
 func (c *checker) isSystemPod(pod *corev1.Pod) bool {

@@ -9,8 +9,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/peerprobe"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/netpath"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // attempts is how many connections tell a dead endpoint from a Service that does not work.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // searchInterval limits the searches for kube-proxy on nodes that have none.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 func TestProxyThatDoesNotStart(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // metricsInterval is the time between two readings of kube-proxy's metrics while it has no rejected requests.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // defaultCriticalUnits are the units of all installers and container runtimes. A node needs only some

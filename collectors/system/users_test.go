@@ -7,9 +7,9 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
-	"github.com/grapevine-mesh/grapevine/internal/cgroups"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/nodepods"
+	"github.com/grapevine-mesh/grapevine/internal/node/cgroups"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
 func TestUsersAreNamedWhileMemoryIsShort(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	criv1 "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/mask"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // Limits in bytes.

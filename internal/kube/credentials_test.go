@@ -16,7 +16,7 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 

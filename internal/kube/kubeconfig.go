@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/pki"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // errNoCredentials is for nodes without any source of credentials.

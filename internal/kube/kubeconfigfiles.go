@@ -8,8 +8,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // maxKubeconfig is in bytes. The file of an administrator may have hundreds of clusters.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles/nodefilestest"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles/nodefilestest"
 )
 
 func TestLimitsOfKubeconfig(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -75,7 +75,7 @@ func TestLayouts(t *testing.T) {
 		t.Run(layout, func(t *testing.T) {
 			hideUserCredentials(t)
 			files := nodefiles.Files{Root: t.TempDir()}
-			try.Must(t, os.CopyFS(files.Root, os.DirFS("../nodefiles/testdata/"+layout)))
+			try.Must(t, os.CopyFS(files.Root, os.DirFS("../node/nodefiles/testdata/"+layout)))
 			writeCertificates(t, files.Root, "worker-1")
 			if err := files.HasKubelet(); err != nil {
 				t.Error(err)
@@ -138,7 +138,7 @@ func writeCertificates(t *testing.T, root, node string) {
 
 // What changes a node is never done with the rights of an administrator.
 func TestNodeCredentials(t *testing.T) {
-	files := nodefiles.Files{Root: "../nodefiles/testdata/kubeadm"}
+	files := nodefiles.Files{Root: "../node/nodefiles/testdata/kubeadm"}
 	t.Setenv("KUBECONFIG", "layouts_test.go") // some file
 	t.Setenv("KUBERNETES_SERVICE_HOST", "10.96.0.1")
 	if got := fmt.Sprint(findSources(Options{Node: true, Files: files})); got != "[/etc/kubernetes/kubelet.conf service account]" {

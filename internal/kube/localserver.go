@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"net"
 
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // LocalServerName is in the certificate of each API server. If clients use a load balancer, the address of the node need not be.

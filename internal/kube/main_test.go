@@ -9,7 +9,7 @@ import (
 	"github.com/go-kit/log"
 	"go.uber.org/goleak"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // IsInPod reports whether this program runs in a pod. In a container that was started without Kubernetes it does not.

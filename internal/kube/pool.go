@@ -13,7 +13,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // Pool has one HTTP client for each set of credentials and server. Clients that choose the same credentials share their

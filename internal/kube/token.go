@@ -6,7 +6,7 @@ import (
 	"encoding/base64"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 )
 
 // Token returns the token of a service account that the client sends, and "" if it has other credentials.

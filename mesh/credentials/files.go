@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/grapevine-mesh/grapevine/internal/limited"
-	"github.com/grapevine-mesh/grapevine/internal/pki"
-	"github.com/grapevine-mesh/grapevine/internal/plaintext"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
+	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 )
 
 // fileContent is the content of the files in a Config.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // Member is what is known of another node.

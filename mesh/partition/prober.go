@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/beat"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/wake"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -3,9 +3,9 @@ package partition
 import (
 	"fmt"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // maxNames is how many nodes of each kind a result lists by name.

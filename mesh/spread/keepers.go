@@ -3,7 +3,7 @@ package spread
 import (
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -23,9 +23,9 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 	"github.com/grapevine-mesh/grapevine/test/bench/fleet"
 )
 

@@ -23,8 +23,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
 	"github.com/grapevine-mesh/grapevine/collectors"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // agent serves the status page with a saved status instead of its own.

@@ -18,7 +18,15 @@ const module = "github.com/grapevine-mesh/grapevine/"
 // all lower layers. Parts in one layer do not know each other: checks learn about other nodes
 // only through check.Env, and not from the mesh or from another check.
 var layers = [][]string{
-	{"internal"},
+	{"internal/base"},
+	{"internal/distro", "internal/kubestatus"},
+	{"internal/addon"},
+	{"internal/fault"},
+	{"internal/health"},
+	{"internal/view"},
+	{"internal/node"},
+	{"internal/network"},
+	{"internal/kube", "internal/containers"},
 	{"collectors/check"},
 	{"collectors/*", "smoke", "mesh"},
 	{"collectors"},
@@ -84,7 +92,7 @@ func TestPackagesInUse(t *testing.T) {
 		"github.com/hashicorp/serf/serf":                      "mesh/membership",
 		"go.etcd.io/etcd/client/v3":                           "collectors/etcd",
 		"github.com/moby/moby/client":                         "internal/containers",
-		"github.com/google/nftables":                          "internal/netpath",
+		"github.com/google/nftables":                          "internal/network/netpath",
 		"github.com/miekg/dns":                                "collectors/dns",
 		"github.com/ncruces/go-sqlite3":                       "agent/history",
 		"github.com/spf13/cobra":                              "cmd/grapevine",

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/internal/pki"
+	"github.com/grapevine-mesh/grapevine/internal/base/pki"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/released"

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/agent/alert"
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/samples"
 )

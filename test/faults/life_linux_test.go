@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/containers"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 	"github.com/grapevine-mesh/grapevine/test/released"
 	"github.com/grapevine-mesh/grapevine/test/try"

@@ -7,9 +7,9 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 func TestPagesShowErrorsChangesAndSetupAsText(t *testing.T) {

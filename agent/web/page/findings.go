@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // slowFactor is how much slower than usual a zone is that gets a mark.

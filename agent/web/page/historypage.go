@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // historyPage shows what was wrong in a time. Its address has both ends of that time, so a link shows

@@ -7,8 +7,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
-	"github.com/grapevine-mesh/grapevine/internal/screen"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/agent/screen"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // maxTextCell is how many bytes of a name or a reason are in a table for a terminal.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
 )
 
 // measure is a measured value, as the page of a node shows it.

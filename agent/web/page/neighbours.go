@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // neighbour is a node that another one probes, or that probes it.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // nodePage shows one node: what it has measured, whom it reaches, and what was wrong lately.

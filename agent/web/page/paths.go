@@ -3,9 +3,9 @@ package page
 import (
 	"fmt"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // probedNetwork is a network in which nodes probe each other. Its metrics have the name of the check that does it.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 // survey finds in all paths of a network what a person would see in their picture.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // timeRange is a part of the past, as pages show it.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/neighbours"
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 // Mesh is a check.Mesh that a test has made up.

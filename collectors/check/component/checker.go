@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // checker is the running check of a component.

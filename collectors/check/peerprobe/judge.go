@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/netpath"
-	"github.com/grapevine-mesh/grapevine/internal/probe"
-	"github.com/grapevine-mesh/grapevine/internal/text"
+	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
+	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // reachability is the result for a peer or one of its addresses. The worst is the highest.

@@ -3,7 +3,7 @@ package peerprobe
 import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/netpath"
+	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
 )
 
 // findObstacle returns what on this node explains a path that has failed, or nil.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
-	"github.com/grapevine-mesh/grapevine/internal/echo"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/network/echo"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -12,8 +12,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/neighbours"
-	"github.com/grapevine-mesh/grapevine/internal/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 func (p *probedPath) isSilent() bool { return len(p.burst.Answers) == 0 && p.tcpErr != nil }

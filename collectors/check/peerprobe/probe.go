@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/echo"
-	"github.com/grapevine-mesh/grapevine/internal/neighbours"
-	"github.com/grapevine-mesh/grapevine/internal/netpath"
+	"github.com/grapevine-mesh/grapevine/internal/network/echo"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
 )
 
 // probedPeer is a neighbour with the results of the probes to it.

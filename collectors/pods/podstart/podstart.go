@@ -17,8 +17,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
-	"github.com/grapevine-mesh/grapevine/internal/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/nodepods"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
 // Subject is that of the verdict on the node. Registries and storage systems have their names.

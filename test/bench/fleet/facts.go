@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // commonFacts returns made-up facts that all nodes have.

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/change"
-	"github.com/grapevine-mesh/grapevine/internal/clusterview"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (

@@ -1,0 +1,130 @@
+// Package alertmanager sends the root causes of problems in the cluster to Alertmanager, so that somebody
+// is notified even if Prometheus is down. The alerts have the labels of the Prometheus alert
+// GrapevineCause, so Alertmanager sends one notification for both.
+//
+// An alert has neither a start nor an end, so that the clock of the node does not matter. It ends when no
+// node has sent it for the resolve_timeout of Alertmanager. If the agents ended it at once, the Prometheus
+// alert, which goes on for two minutes, would start a new incident.
+package alertmanager
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/prometheus/common/model"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
+)
+
+const (
+	// resendDelay is how often an alert is sent again. It has to be shorter than resolve_timeout, after
+	// which Alertmanager ends an alert that is no longer sent. That is 5 minutes by default, but 1 minute
+	// in many configurations.
+	resendDelay = 30 * time.Second
+	// timeout is that of a request. It is shorter than the interval, so that no request delays the next.
+	timeout = 5 * time.Second
+)
+
+// Config is what a Sender needs. URLs, Labels and Client should be the same on all nodes, because any of
+// them may send.
+type Config struct {
+	URLs   []*url.URL              // of each Alertmanager, such as http://alertmanager:9093
+	Labels model.LabelSet          // added to every alert, as external_labels of Prometheus
+	Client *http.Client            // must not follow redirects; may be nil without URLs
+	Scheme string                  // of the status page, to which alerts link: http or https
+	Status func() diagnosis.Status // returns the cluster as this node sees it
+	Logger log.Logger
+}
+
+// Sender sends alerts while this node is one of the senders.
+type Sender struct {
+	cfg       Config
+	receivers []*receiver
+	alerts    alert.Tracker          // of all present causes, even if other nodes send them
+	sentAt    map[alert.ID]time.Time // of the alerts that this node has sent within resendDelay
+}
+
+// New returns a Sender. Run sends the alerts.
+func New(cfg Config) *Sender {
+	s := &Sender{cfg: cfg, alerts: alert.Tracker{}, sentAt: map[alert.ID]time.Time{}}
+	names := alert.ReceiverNames{}
+	for _, u := range cfg.URLs {
+		s.receivers = append(s.receivers, &receiver{name: names.Add(u), url: u.JoinPath("api/v2/alerts"), client: cfg.Client, logger: cfg.Logger})
+	}
+	return s
+}
+
+// Run sends alerts until ctx ends. Without URLs it returns at once.
+func (s *Sender) Run(ctx context.Context) {
+	if len(s.cfg.URLs) == 0 {
+		return
+	}
+	defer s.cfg.Client.CloseIdleConnections()
+	ticker := time.NewTicker(alert.Interval)
+	defer ticker.Stop()
+	now := time.Now()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		case <-s.alerts.NextDue(now):
+		}
+		now = time.Now()
+		s.send(ctx, s.update(s.cfg.Status(), now))
+	}
+}
+
+// update sets s.alerts to those of the present causes, and returns the alerts to send now.
+func (s *Sender) update(status diagnosis.Status, now time.Time) (due []alert.Alert) {
+	s.alerts.Update(&status, alert.NewOrigin(&status, s.cfg.Scheme, s.cfg.Labels), now)
+	s.alerts.DeleteAbsent(func(*alert.Episode) bool { return false })
+	maps.DeleteFunc(s.sentAt, func(_ alert.ID, sentAt time.Time) bool { return now.Sub(sentAt) >= resendDelay })
+	if !slices.Contains(alert.ChooseSenders(status.NodesUp()), status.Node) {
+		return nil
+	}
+	for id, a := range s.alerts {
+		if a.IsDue(now) && s.sentAt[id].IsZero() {
+			s.sentAt[id] = now
+			due = append(due, a.Alert)
+		}
+	}
+	return due
+}
+
+// send sends alerts to every Alertmanager at the same time. It does not repeat failed requests, because
+// alerts are sent again anyway, and Alertmanager ends those that are not.
+func (s *Sender) send(ctx context.Context, alerts []alert.Alert) {
+	var requests sync.WaitGroup
+	for _, r := range s.receivers {
+		switch {
+		case len(alerts) > 0:
+			requests.Go(func() { r.send(ctx, alerts) })
+		case r.isProbeDue():
+			requests.Go(func() { r.send(ctx, []alert.Alert{}) })
+		}
+	}
+	requests.Wait()
+}
+
+// Deliveries returns the state of each Alertmanager.
+func (s *Sender) Deliveries() (all []alert.Delivery) {
+	for _, r := range s.receivers {
+		all = append(all, r.delivery())
+	}
+	return all
+}
+
+// SendTest sends a test alert to every Alertmanager.
+func (s *Sender) SendTest(ctx context.Context) []alert.Delivery {
+	status := s.cfg.Status()
+	s.send(ctx, []alert.Alert{alert.NewTest(status.Node, alert.NewOrigin(&status, s.cfg.Scheme, s.cfg.Labels))})
+	return s.Deliveries()
+}

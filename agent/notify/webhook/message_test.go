@@ -1,0 +1,171 @@
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/model"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert/alerttest"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
+	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/try"
+)
+
+// parseMessage returns the content of a message as it is, so that missing and additional fields are found.
+func parseMessage(t *testing.T, content []byte) (m map[string]any) {
+	t.Helper()
+	if err := json.Unmarshal(content, &m); err != nil {
+		t.Fatalf("%v: %s", err, content)
+	}
+	return m
+}
+
+// exampleAlert is that of docs/notifications.md: what an agent makes of a saved incident.
+func exampleAlert(t *testing.T) *alert.Episode {
+	t.Helper()
+	saved, err := os.ReadFile("../../diagnosis/testdata/slow-disk.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	status := alerttest.Diagnose(t, saved, nil)
+	alerts := alert.Tracker{}
+	alerts.Update(&status, exampleOrigin, status.Time)
+	return groupByCause(alerts)[0][0]
+}
+
+var exampleOrigin = alert.Origin{Labels: model.LabelSet{"cluster": "paris"}, StatusPage: "http://10.0.0.2:9797"}
+
+// The documentation has a message as it is sent.
+func TestDocumentedMessage(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/notifications.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	documented := regexp.MustCompile(`(?ms)^    \{\n      "receiver".*?^    \}\n`).Find(manual)
+	sent, err := json.Marshal(newMessage([]alertNews{{exampleAlert(t), false}}, exampleOrigin))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(parseMessage(t, documented), parseMessage(t, sent)); diff != "" {
+		t.Errorf("docs/notifications.md (-) has another message than is sent (+):\n%s\n%s", diff, sent)
+	}
+}
+
+// Alertmanager sends the same message for the same alert, except for its own address and the clock.
+func TestSameMessageAsAlertmanager(t *testing.T) {
+	received := make(chan []byte, 10)
+	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		content, err := io.ReadAll(r.Body)
+		if err != nil {
+			t.Error(err)
+		}
+		received <- content
+	}))
+	defer webhook.Close()
+	server := real.NeedAlertmanager(t, `
+route: {receiver: grapevine, group_by: [cluster, alertname, cause], group_wait: 1s, group_interval: 1s}
+receivers: [{name: grapevine, webhook_configs: [{url: "`+webhook.URL+`"}]}]`)
+	api, err := url.Parse(server + "/api/v2/alerts")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	client := &http.Client{Transport: &http.Transport{}}
+	defer client.CloseIdleConnections()
+	example := exampleAlert(t)
+	for _, isOver := range []bool{false, true} {
+		sent := struct {
+			alert.Alert
+			StartsAt     time.Time `json:"startsAt"`
+			EndsAt       time.Time `json:"endsAt,omitzero"`
+			GeneratorURL string    `json:"generatorURL"`
+		}{example.Alert, example.StartsAt, time.Time{}, exampleOrigin.StatusPage}
+		if isOver {
+			example.SeenAt = time.Now().Round(time.Millisecond)
+			sent.EndsAt = example.SeenAt
+		}
+		if err := alert.PostJSON(t.Context(), client, api, []any{sent}); err != nil {
+			t.Fatal(err)
+		}
+		want := parseMessage(t, <-received)
+		want["externalURL"] = exampleOrigin.StatusPage
+		content, err := json.Marshal(newMessage([]alertNews{{example, isOver}}, exampleOrigin))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, parseMessage(t, content)); diff != "" {
+			t.Errorf("over: %v: Alertmanager (-) sends another message (+):\n%s", isOver, diff)
+		}
+	}
+}
+
+// A program that was made for Alertmanager writes the beginning and the end of a cause in a chat.
+func TestChat(t *testing.T) {
+	t.Parallel()
+	chat := real.NeedChat(t)
+	address, err := url.Parse(chat.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	status := health.Critical
+	view := func() clusterview.View {
+		return clusterview.View{Self: "cp-1", Time: time.Now(), Complete: true, Nodes: []clusterview.Node{{Name: "cp-1", Up: true, Snapshot: &health.Snapshot{
+			Results: []health.Result{{Check: "disk", Subject: "/var/lib/etcd", Status: status, Reason: "is slow", Since: time.Now()}},
+		}}}}
+	}
+	client := &http.Client{Transport: &http.Transport{}}
+	defer client.CloseIdleConnections()
+	s := New(Config{
+		Targets: []Target{{URL: address}},
+		Client:  client,
+		File:    filepath.Join(t.TempDir(), "webhooks.json"),
+		Status: func() diagnosis.Status { // without the memory of a Watch, which would show the old one for a second
+			return diagnosis.NewWatch(diagnosis.New([]*fault.Kind{fault.DiskKind}), view, "", "").Status()
+		},
+		View:   view,
+		Logger: log.NewNopLogger(),
+		Shared: prometheus.NewRegistry(),
+	})
+	now := time.Now()
+	// awaitMessage lets time pass, as fast as the agent can tell, until there is a message.
+	awaitMessage := func(want string) {
+		t.Helper()
+		try.Until(t, want, func(context.Context) error {
+			select {
+			case got := <-chat.Messages:
+				if got != want {
+					t.Errorf("message: %s, want %s", got, want)
+				}
+				return nil
+			default:
+				now = now.Add(alert.Interval)
+				s.update(context.WithoutCancel(t.Context()), now)
+				return errors.New("no message")
+			}
+		})
+	}
+	awaitMessage("firing: A disk is slow or fails: /var/lib/etcd on cp-1.")
+	status = health.OK
+	awaitMessage("resolved: A disk is slow or fails: /var/lib/etcd on cp-1.")
+	if len(chat.Messages) > 0 {
+		t.Errorf("another message: %s", <-chat.Messages)
+	}
+}

@@ -1,0 +1,160 @@
+package lasterror
+
+import (
+	"cmp"
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+)
+
+// How much of a log is read.
+const (
+	maxTail       = 512 << 10 // bytes of a file
+	maxLines      = 2000
+	maxContainers = 6 // of a pod
+)
+
+const podLogs = "/var/log/pods"
+
+// node reads the logs of a node.
+type node struct{ nodefiles.Files }
+
+func (n node) modified(path string) time.Time {
+	stat, err := n.Stat(path)
+	if err != nil {
+		return time.Time{}
+	}
+	return stat.ModTime()
+}
+
+// newest returns the paths that were modified last, the newest first.
+func (n node) newest(paths []string, limit int) []string {
+	times := map[string]time.Time{}
+	for _, path := range paths {
+		times[path] = n.modified(path)
+	}
+	slices.SortFunc(paths, func(a, b string) int { return cmp.Or(times[b].Compare(times[a]), strings.Compare(b, a)) })
+	return paths[:min(limit, len(paths))]
+}
+
+// tail returns the last lines of a file, and none if it cannot be read.
+func (n node) tail(path string) (lines []string, isTruncated bool) {
+	file, err := n.Open(path)
+	if err != nil {
+		return nil, false
+	}
+	defer file.Close()
+	start := max(0, file.Info.Size()-maxTail)
+	content := make([]byte, file.Info.Size()-start)
+	length, _ := file.ReadAt(content, start) // it may have been rotated since
+	lines = strings.FieldsFunc(string(content[:length]), func(r rune) bool { return r == '\n' })
+	skipped := max(0, len(lines)-maxLines)
+	if start > 0 && len(lines) > 0 {
+		skipped = max(skipped, 1) // the first line is incomplete
+	}
+	return lines[skipped:], skipped > 0
+}
+
+// readFile reads a file to which a program writes directly. If match is set, only lines with that text count.
+func (n node) readFile(path, match string) excerpt {
+	lines, isTruncated := n.tail(path)
+	log := excerpt{source: path, isTruncated: isTruncated}
+	for _, line := range lines {
+		if strings.Contains(line, match) {
+			log.records.add(line, parse(line))
+		}
+	}
+	completeTimes(log.records, n.modified(path))
+	return log
+}
+
+// completeTimes gives a record without a time that of the next one. The time zone of the node, which a container does
+// not know, follows from when the last record was written.
+func completeTimes(log records, modified time.Time) {
+	const zoneStep = 15 * time.Minute
+	var zone *time.Duration
+	next := modified
+	for i := range slices.Backward(log) {
+		r := &log[i]
+		if r.lacksZone {
+			r.time = r.time.AddDate(modified.Year(), 0, 0)
+			if zone == nil {
+				zone = new(next.Sub(r.time).Round(zoneStep))
+			}
+			r.time = r.time.Add(*zone)
+		}
+		if r.time.IsZero() || r.time.After(modified) {
+			r.time = next
+		}
+		next = r.time
+	}
+}
+
+// readPod reads the containers of the newest of some pods, which are given by their directories. An empty container
+// stands for all.
+func (n node) readPod(pods []string, container string) (logs []excerpt) {
+	var containers []string
+	for _, pod := range pods {
+		containers = append(containers, n.Glob(filepath.Join(pod, cmp.Or(container, "*")))...)
+	}
+	// The directory of a replaced pod changes when the kubelet removes its logs.
+	containers = slices.DeleteFunc(containers, func(directory string) bool { return len(n.Glob(directory+"/*.log")) == 0 })
+	containers = n.newest(containers, maxContainers)
+	for _, directory := range containers {
+		if filepath.Dir(directory) == filepath.Dir(containers[0]) {
+			logs = append(logs, n.readContainer(directory))
+		}
+	}
+	return logs
+}
+
+// readContainer reads the logs of the last start of a container, and of the one before.
+func (n node) readContainer(directory string) excerpt {
+	log := excerpt{source: "container " + filepath.Base(directory)}
+	for _, path := range slices.Backward(n.newest(n.Glob(directory+"/*.log"), 2)) {
+		lines, isTruncated := n.tail(path)
+		if isTruncated {
+			log.records = nil // the start before is not next to these lines
+		}
+		log.isTruncated = log.isTruncated || isTruncated
+		log.records.addContainerLines(lines, path)
+	}
+	return log
+}
+
+func (rs *records) addContainerLines(lines []string, run string) {
+	var whole strings.Builder
+	for _, line := range lines {
+		part, written, isComplete := unwrap(line)
+		whole.WriteString(part)
+		if isComplete {
+			r := parse(whole.String())
+			r.time = written
+			r.run = run
+			rs.add(whole.String(), r)
+			whole.Reset()
+		}
+	}
+}
+
+// unwrap removes what the container runtime adds to a line: "TIME stderr F text", or the JSON of Docker.
+func unwrap(line string) (text string, written time.Time, isComplete bool) {
+	var docker struct {
+		Log  string    `json:"log"`
+		Time time.Time `json:"time"`
+	}
+	if json.Unmarshal([]byte(line), &docker) == nil {
+		text, isComplete = strings.CutSuffix(docker.Log, "\n")
+		return text, docker.Time, isComplete
+	}
+	parts := strings.SplitN(line, " ", 4)
+	written, err := time.Parse(time.RFC3339, parts[0])
+	if err != nil || len(parts) < 4 {
+		return "", written, true
+	}
+	return parts[3], written, parts[2] != "P"
+}

@@ -1,0 +1,186 @@
+package lasterror
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/go-logfmt/logfmt"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+)
+
+type level int
+
+const (
+	noise level = iota // empty lines, stack frames, usage texts, binary data
+	info
+	warning
+	failure
+	fatal
+)
+
+var levels = map[string]level{
+	"w": warning, "warn": warning, "warning": warning,
+	"e": failure, "err": failure, "erro": failure, "error": failure,
+	"f": fatal, "fata": fatal, "fatal": fatal, "panic": fatal, "crit": fatal, "emerg": fatal, "alert": fatal,
+}
+
+func levelNamed(name string) level { return cmp.Or(levels[strings.ToLower(name)], info) }
+
+// record is one parsed line of a log.
+type record struct {
+	level level
+	text  string // message and error, without time, level and caller
+	time  time.Time
+	run   string // identifies one start of the program, if the log tells them apart
+
+	isPlain    bool // it has no level: programs print like this when they give up
+	isAboutPod bool
+	lacksZone  bool // its time has neither year nor time zone
+}
+
+// maxLine is the length in bytes above which a line is skipped. A part of it could not be masked reliably.
+const maxLine = 16 << 10
+
+var (
+	klogLine   = regexp.MustCompile(`^([IWEF])(\d{4} \d\d:\d\d:\d\d\.\d+) +\d+ \S+:\d+\] (.*)`)
+	logfmtLine = regexp.MustCompile(`^(?:time|ts|t|level)=`)
+	// taggedLine has its level after the time, if that is there: "[ERROR] text", "FATA[0000] text".
+	taggedLine = regexp.MustCompile(`^[\d\s:./TZ+-]*(?:\[(?i:(` + tags + `))\]|(` + tags + `)\b)(?:\[\d+\]| +\(\d+\) )?:?\s*(.*)`)
+	panicLine  = regexp.MustCompile(`^(?:panic|fatal error): `)
+	// frameLine matches the lines of stack traces and usage texts. Most of them are indented.
+	frameLine = regexp.MustCompile(`^(?:\s|$|goroutine \d|created by |\[signal |\S+\(.*\)$|exit status \d+$|[Uu]sage\b|[\w ()]+:$|(?:Run|Use|See|Try) .*help)`)
+	complaint = regexp.MustCompile(`(?i)error\b|exception\b|\b(?:fatal|failed|cannot|can't|couldn't|unable|invalid|unknown|unrecognized|` +
+		`missing|denied|refused|required|must|not|no such|no space|already in use|too many|read-only)\b`)
+	plainWarning = regexp.MustCompile(`(?i)^warning\b|deprecated|ignoring`)
+	leadingTime  = regexp.MustCompile(`^\d{4}[/-]\d\d[/-]\d\d[ T][\d:.,Z+-]+ `)
+)
+
+const tags = `DEBUG|INFO|NOTICE|WARN|WARNING|ERRO|ERROR|FATA|FATAL|PANIC|CRIT|EMERG|ALERT`
+
+// parse recognizes the format of each line anew, because libraries in one program use different ones.
+func parse(line string) record {
+	if len(line) > maxLine || !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
+		return record{}
+	}
+	line = text.WithoutEscapes(line)
+	if match := klogLine.FindStringSubmatch(line); match != nil {
+		return parseKlog(match[1], match[2], match[3])
+	}
+	switch {
+	case strings.HasPrefix(line, "{"):
+		return parseJSON(line)
+	case logfmtLine.MatchString(line):
+		return parseLogfmt(line)
+	case frameLine.MatchString(line):
+		return record{}
+	case panicLine.MatchString(line):
+		return record{level: fatal, text: line}
+	}
+	if match := taggedLine.FindStringSubmatch(line); match != nil {
+		return record{level: levelNamed(match[1] + match[2]), text: match[3]}
+	}
+	r := record{level: info, text: leadingTime.ReplaceAllString(line, ""), isPlain: true}
+	if complaint.MatchString(line) && !plainWarning.MatchString(line) {
+		r.level = failure
+	}
+	return r
+}
+
+func parseKlog(severity, stamp, message string) record {
+	r := record{text: message}
+	if strings.HasPrefix(message, `"`) {
+		r = logfmtFields("msg=" + message).record()
+	}
+	r.level = max(r.level, levelNamed(severity))
+	r.time, _ = time.Parse("0102 15:04:05", stamp)
+	r.lacksZone = !r.time.IsZero()
+	return r
+}
+
+func parseLogfmt(line string) record {
+	f := logfmtFields(line)
+	if f["component"] != "" && f["stream"] != "" { // k0s quotes the lines of its children
+		return parse(f["msg"])
+	}
+	return f.record()
+}
+
+func parseJSON(line string) record {
+	var values map[string]json.RawMessage
+	if json.Unmarshal([]byte(line), &values) != nil {
+		return record{}
+	}
+	f := fields{}
+	for name, raw := range values {
+		var value string
+		if json.Unmarshal(raw, &value) != nil {
+			value = string(raw)
+		}
+		f[name] = value
+	}
+	if f["level"] == "" && f["v"] == "" && f["caller"] != "" { // Kubernetes gives a verbosity to all but errors
+		f["level"] = "error"
+	}
+	r := f.record()
+	var milliseconds float64
+	if json.Unmarshal(values["ts"], &milliseconds) == nil {
+		r.time = time.UnixMilli(int64(milliseconds))
+	}
+	return r
+}
+
+// fields are those of a structured line. Few of them are shown: the others may have whole objects.
+type fields map[string]string
+
+func logfmtFields(line string) fields {
+	f := fields{}
+	decoder := logfmt.NewDecoderSize(strings.NewReader(line), len(line)+1)
+	decoder.ScanRecord()
+	for decoder.ScanKeyval() {
+		f[string(decoder.Key())] = string(decoder.Value())
+	}
+	return f
+}
+
+// exitMessage is what all programs of Kubernetes log, as an ordinary error, when their main function fails.
+const exitMessage = "command failed"
+
+func (f fields) record() record {
+	r := record{level: levelNamed(cmp.Or(f["level"], f["severity"])), isAboutPod: f["pod"] != ""}
+	r.time, _ = time.Parse(time.RFC3339, cmp.Or(f["time"], f["ts"]))
+	message := cmp.Or(f["msg"], f["message"])
+	if message == exitMessage {
+		r.level = fatal
+		message = ""
+	}
+	parts := []string{message, cmp.Or(f["err"], f["error"])}
+	r.text = strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ": ")
+	return r
+}
+
+// records collects a log, the oldest line first.
+type records []record
+
+// add appends a line and its parsed form. An indented line continues an error that ends with a colon, or with the "<"
+// by which klog begins a value of several lines.
+func (rs *records) add(line string, r record) {
+	if r.level != noise {
+		*rs = append(*rs, r)
+		return
+	}
+	rest := strings.TrimLeft(line, " \t")
+	if len(*rs) == 0 || rest == line {
+		return
+	}
+	last := &(*rs)[len(*rs)-1]
+	isOpen := strings.HasSuffix(last.text, ":") || strings.HasSuffix(last.text, "<")
+	if isOpen && len(last.text)+len(rest) < maxLine {
+		last.text = strings.TrimSpace(strings.TrimRight(last.text, " <") + " " + rest)
+	}
+}

@@ -1,0 +1,40 @@
+package lasterror
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/grapevine-mesh/grapevine/internal/node/journal"
+)
+
+func TestStartErrors(t *testing.T) {
+	const message = "etcd.service: Failed to locate executable: No such file"
+	startError := journal.Entry{Message: message, IsFromRoot: true, IsError: true}
+	others := []journal.Entry{
+		{Message: message, IsError: true},
+		{Message: message, IsFromRoot: true},
+		{Message: "etcd.service: Failed to open a file, ignoring: No such file", IsFromRoot: true, IsError: true},
+		{Message: "etcd.service: Failed with result 'exit-code'.", IsFromRoot: true, IsError: true},
+	}
+	want := []journal.Entry{startError}
+	for name, entries := range map[string][]journal.Entry{"only an event": nil, "also among the entries": want} {
+		if got := withStartErrors(entries, append(others, startError)); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestPriorityCountsOnlyForLinesWithoutALevel(t *testing.T) {
+	for message, want := range map[string]level{"giving up": failure, started: info, exits: fatal} {
+		if got := recordsOf([]journal.Entry{{Message: message, IsError: true}}); got[0].level != want {
+			t.Errorf("%s: the level is %d, want %d", message, got[0].level, want)
+		}
+	}
+}
+
+// Otherwise it would apply to all lines that have no run.
+func TestEventWithoutARunEndsNothing(t *testing.T) {
+	if got := endingsOf([]journal.Entry{{Event: journal.StopBegun, IsFromRoot: true}}); len(got) > 0 {
+		t.Errorf("got %v", got)
+	}
+}
