@@ -269,7 +269,6 @@ func TestKillBreaksOnlyWhatItsVictimProvides(t *testing.T) {
 		"etcd-backup":     fault.Nothing,
 		"kubelet-csr-app": fault.Nothing,
 		"netd":            fault.Overlay,
-		"kube-controller": fault.ControllerManager,
 	} {
 		kill := "oom-kill:constraint=CONSTRAINT_MEMCG,oom_memcg=/kubepods/p,task_memcg=/kubepods/p,task=" + process + ",pid=1,uid=0"
 		write(3, kill, kill, kill)

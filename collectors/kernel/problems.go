@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -35,7 +34,7 @@ type problem struct {
 	count   float64 // of messages
 	recent  check.Increase
 	latest  string  // message
-	victim  string  // of the latest kill
+	victim  victim  // of the latest kill
 	isOver  bool    // the latest message says so
 	message string  // the first one, whole
 	volume  *volume // that the subject belongs to; nil for a part of the node
@@ -139,7 +138,7 @@ func (t *tracker) report(r *check.Report, p *problem) bool {
 		return false
 	}
 	subject := t.subjectOf(r, p)
-	owner := cmp.Or(p.victim, p.volume.details(t.env.Pods))
+	owner := cmp.Or(p.victim.details(), p.volume.details(t.env.Pods))
 	var finding *check.Finding
 	if recent > 0 {
 		finding = subject.Limit(recent, p.limit, p.text+": %[4]s%[1]s in the last %[2]s, latest message: %[3]s", text.Duration(window), p.latest, owner)
@@ -168,7 +167,7 @@ func (e *event) status() health.Status {
 // classifyFinding tells the diagnosis what kind of problem it is, and what it breaks.
 func (t *tracker) classifyFinding(finding *check.Finding, p *problem) {
 	finding.Of(p.fault)
-	broken := fault.BrokenBy(addon.OfProcess(p.subject))
+	broken := p.victim.breaks(p.subject)
 	switch {
 	case p.volume != nil:
 		finding.Of(fault.VolumeKind).Breaks(fault.Kernel).Fills(fault.VolumeBlank, p.volume.Name)
@@ -185,9 +184,9 @@ func (t *tracker) classifyFinding(finding *check.Finding, p *problem) {
 		finding.Is(fault.Contained).Breaks(fault.Pods)
 	case p.isOver:
 		finding.Breaks()
-	case p.event == nodeOutOfMemory && broken == fault.Nothing: // others may be next
+	case p.event == nodeOutOfMemory && slices.Contains(broken, fault.Nothing): // others may be next
 	case p.fault == fault.OutOfMemoryKind:
-		finding.Breaks(broken)
+		finding.Breaks(broken...)
 	case p.fault == fault.KernelKind:
 		finding.Breaks(fault.StoppedBy(p.subject)...)
 	}

@@ -15,7 +15,7 @@ var All = []*Addon{
 	flannel, calico, canal, ovnKubernetes, kubeOVN, antrea, weave, kubeRouter, openshiftSDN,
 	awsVPC, azureCNI, netd, kindnet, multus, openVSwitch,
 	bridge, // it comes after the tunnels that lead to it
-	azureNPM, kubeNetworkPolicies,
+	azureNPM, kubeNetworkPolicies, kubeRouterFirewall,
 	KubeProxy, haproxy, keepalived, kubeVIP, nginxProxy,
 	coreDNS, kubeDNS, nodeLocalDNS,
 	metricsServer,
@@ -30,6 +30,8 @@ type Addon struct {
 
 	Namespaces []string // other than kube-system; all their pods count as system pods
 	Workloads  []string // DaemonSets, Deployments, StatefulSets and static pods, without the suffixes of their pods
+	StaticPods []string // that count only as static pods, because applications run the same program in workloads
+	Operators  []string // workloads without which the function goes on. They provide nothing, but their changes are hints
 	Apps       []string // values of AppLabel that identify its pods, whatever their names are
 	Processes  []string // of any length; a unit of the same name counts, too
 	Units      []string // that are not named after a process, without ".service"
@@ -50,6 +52,7 @@ const (
 	Nothing Function = iota // that is known
 
 	PodNetwork
+	SecondaryNetworks // running pods keep theirs without it
 	NetworkPolicies
 	Services
 	DNS

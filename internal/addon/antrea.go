@@ -5,8 +5,9 @@ var antrea = &Addon{
 	Name:           "antrea",
 	Provides:       PodNetwork,
 	MayProvide:     Services,
-	Workloads:      []string{"antrea-agent", "antrea-controller"},
-	Processes:      []string{"antrea-agent", "antrea-controller", "antrea"},
+	Workloads:      []string{"antrea-agent"},
+	Operators:      []string{"antrea-controller"},
+	Processes:      []string{"antrea-agent", "antrea"},
 	Interfaces:     []string{"antrea-gw0"},
 	PolicyPrefixes: []string{"ANTREA"},
 }

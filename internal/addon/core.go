@@ -5,11 +5,11 @@ import "github.com/grapevine-mesh/grapevine/internal/distro"
 // core has the programs of Kubernetes itself, and the container runtimes.
 var core = []*Addon{
 	{
-		Name:      string(distro.Etcd),
-		Provides:  Etcd,
-		Workloads: []string{"etcd", "etcd-events"},
-		Processes: []string{"etcd", "etcd3"},
-		Units:     []string{"etcd-events", "etcd-member", "snap.etcd.etcd"},
+		Name:       string(distro.Etcd),
+		Provides:   Etcd,
+		StaticPods: []string{"etcd", "etcd-events"},
+		Processes:  []string{"etcd", "etcd3"},
+		Units:      []string{"etcd-events", "etcd-member", "snap.etcd.etcd"},
 	},
 	component(distro.APIServer, APIServer),
 	component(distro.ControllerManager, ControllerManager),

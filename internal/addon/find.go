@@ -10,10 +10,13 @@ import (
 // MaxProcessName is the length in bytes to which the kernel cuts the name of a process.
 const MaxProcessName = 15
 
+// ambiguousProcess is what the kernel leaves of kube-controller-manager, and of Calico's kube-controllers.
+const ambiguousProcess = "kube-controller"
+
 var (
 	known = slices.Concat(core, All)
-	// unknown stands for all other programs, so that no result is nil. It provides Nothing.
-	unknown = &Addon{}
+	// Unknown stands for all other programs, so that no result is nil. It provides Nothing.
+	Unknown = &Addon{}
 )
 
 // CutByKernel returns the name of a process as the kernel has it.
@@ -21,6 +24,9 @@ func CutByKernel(process string) string { return process[:min(len(process), MaxP
 
 // OfProcess returns the program of a process, whose name the kernel may have cut.
 func OfProcess(name string) *Addon {
+	if name == ambiguousProcess {
+		return Unknown
+	}
 	isIt := func(process string) bool {
 		return name == process || name == CutByKernel(process)
 	}
@@ -36,9 +42,23 @@ func OfUnit(unit string) *Addon {
 
 // OfPod returns the program of a system pod.
 func OfPod(pod Pod) *Addon {
+	program := ofPodName(pod)
+	if program == kubeRouter && isOnlyFirewall(pod.Args) {
+		return kubeRouterFirewall
+	}
+	return program
+}
+
+func ofPodName(pod Pod) *Addon {
+	if name, isStatic := pod.staticName(); isStatic {
+		name = usualName(name)
+		if a := first(func(a *Addon) bool { return slices.Contains(a.StaticPods, name) }); a != Unknown {
+			return a
+		}
+	}
 	for _, workload := range pod.workloads() {
 		name := usualName(workload)
-		if a := first(func(a *Addon) bool { return slices.Contains(a.Workloads, name) }); a != unknown {
+		if a := first(func(a *Addon) bool { return slices.Contains(a.Workloads, name) }); a != Unknown {
 			return a
 		}
 	}
@@ -48,7 +68,9 @@ func OfPod(pod Pod) *Addon {
 // Named returns the program that a workload, a unit or a file is named after. The name has no suffix.
 func Named(name string) *Addon {
 	usual := usualName(name)
-	return find(name, func(a *Addon) bool { return slices.Contains(a.Workloads, usual) || a.hasUnit(usual) })
+	return find(name, func(a *Addon) bool {
+		return slices.Contains(slices.Concat(a.Workloads, a.StaticPods, a.Operators), usual) || a.hasUnit(usual)
+	})
 }
 
 func (a *Addon) hasUnit(name string) bool {
@@ -69,7 +91,7 @@ func first(matches func(*Addon) bool) *Addon {
 	if i := slices.IndexFunc(known, matches); i >= 0 {
 		return known[i]
 	}
-	return unknown
+	return Unknown
 }
 
 // usualName removes a version from a name, and replaces a name that an installation has chosen.

@@ -1,9 +1,9 @@
 package addon
 
-// keepalived holds the virtual address of the API servers.
+// keepalived holds the virtual address of the API servers. Its process is left out, because it may hold any address.
 var keepalived = &Addon{
-	Name:      "keepalived",
-	Provides:  APIAccess,
-	Workloads: []string{"keepalived"},
-	Processes: []string{"keepalived"},
+	Name:       "keepalived",
+	Provides:   APIAccess,
+	StaticPods: []string{"keepalived"},
+	Units:      []string{"keepalived"},
 }

@@ -5,6 +5,7 @@ var openshiftSDN = &Addon{
 	Name:       "openshift-sdn",
 	Provides:   PodNetwork,
 	MayProvide: Services,
-	Workloads:  []string{"sdn", "sdn-controller"},
-	Processes:  []string{"openshift-sdn-node", "openshift-sdn-controller", "openshift-sdn"},
+	Workloads:  []string{"sdn"},
+	Operators:  []string{"sdn-controller"},
+	Processes:  []string{"openshift-sdn-node", "openshift-sdn"},
 }

@@ -6,7 +6,8 @@ var ovnKubernetes = &Addon{
 	Provides:   PodNetwork,
 	MayProvide: Services,
 	Namespaces: []string{"ovn-kubernetes"},
-	Workloads:  []string{"ovnkube-node", "ovnkube-control-plane", "ovnkube-master", "ovnkube-db", "ovnkube-identity"},
+	Workloads:  []string{"ovnkube-node", "ovnkube-master", "ovnkube-db", "ovnkube-identity"},
+	Operators:  []string{"ovnkube-control-plane"},
 	Processes:  []string{"ovnkube", "ovnkube-identity", "ovn-k8s-cni-overlay"},
 	Interfaces: []string{"ovn-k8s-mp0"},
 }

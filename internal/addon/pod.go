@@ -12,9 +12,10 @@ const AppLabel = "k8s-app"
 // Pod is what is known of a pod. All fields but Name may be empty.
 type Pod struct {
 	Name     string
-	Node     string // without it, a static pod is not recognized
-	Workload string // the DaemonSet, Deployment or StatefulSet that owns it
-	App      string // the value of AppLabel
+	Node     string   // without it, a static pod is not recognized
+	Workload string   // the DaemonSet, Deployment or StatefulSet that owns it
+	App      string   // the value of AppLabel
+	Args     []string // of all its containers
 }
 
 var (
@@ -38,8 +39,7 @@ func (p Pod) workloads() []string {
 		return []string{p.Workload}
 	}
 	names := []string{p.Name}
-	// The name of a static pod ends with that of its node. Either may have a domain that the other lacks.
-	if name, isStatic := strings.CutSuffix(withoutDomain(p.Name), "-"+withoutDomain(strings.ToLower(p.Node))); isStatic {
+	if name, isStatic := p.staticName(); isStatic {
 		names = append(names, name)
 	}
 	for _, suffix := range podSuffixes {
@@ -48,6 +48,13 @@ func (p Pod) workloads() []string {
 		}
 	}
 	return names
+}
+
+// staticName returns the name in the manifest of a static pod. The kubelet appends that of its node. Either may have a
+// domain that the other lacks.
+func (p Pod) staticName() (name string, isStatic bool) {
+	name, endsWithNode := strings.CutSuffix(withoutDomain(p.Name), "-"+withoutDomain(strings.ToLower(p.Node)))
+	return name, endsWithNode && p.Workload == ""
 }
 
 func withoutDomain(name string) string {

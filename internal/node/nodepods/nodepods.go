@@ -2,13 +2,18 @@
 // need no watch of their own.
 package nodepods
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+)
 
 // Pod is a pod of this node.
 type Pod struct {
 	Namespace, Name string
-	Claims          []string // names of its PersistentVolumeClaims
-	MemoryLimit     int64    // in bytes, of all containers together; 0 if one of them has no limit
+	Claims          []string     // names of its PersistentVolumeClaims
+	MemoryLimit     int64        // in bytes, of all containers together; 0 if one of them has no limit
+	Breaks          []fault.Name // what may follow when it does not run; empty: not known
 }
 
 // String returns "namespace/name".
