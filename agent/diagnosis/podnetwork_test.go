@@ -31,3 +31,24 @@ func TestNetworkOfPodsHasOneCause(t *testing.T) {
 		}
 	}
 }
+
+// The pod of a program that is not known is a warning. It is a cause only if what it may break has failed.
+func TestPodOfUnknownProgram(t *testing.T) {
+	const plugin = "1m n1 warning pods kube-system/acme form=crashes breaks=overlay breaks=pod-start\n"
+	expectOutlines(t, map[string]outlined{
+		"nothing follows":   {plugin, "? pods n1"},
+		"no pod network":    {plugin + "40s n1 critical overlay n2", "pods n1 (overlay n1)"},
+		"seen from others":  {plugin + "40s n2,n3 critical overlay n1", "pods n1 (overlay n1)"},
+		"no Services":       {plugin + "2m n1 critical service 10.96.0.1:443", "pods n1 (service n1)"},
+		"pods do not start": {plugin + "2m n1 critical pod-start new form=no-network", "pods n1 (pod-start n1)"},
+		"on another node":   {plugin + "2m n2 critical pod-start new form=no-network", "pod-start n2, ? pods n1"},
+		"a storage driver": {`
+			1m n1 warning pods kube-system/ebs form=crashes breaks=pod-storage
+			2m n1 critical pod-storage ebs`,
+			"pods n1 (pod-storage n1)"},
+		"a log shipper": {`
+			1m n1 warning pods kube-system/logs form=crashes breaks=nothing
+			2m n1 critical pod-start new form=no-network`,
+			"pod-start n1, ? pods n1"},
+	})
+}

@@ -30,6 +30,9 @@ func (l link) isMilder() bool { return l.effect.Status.WorseThan(l.suspect.Statu
 // isStated reports whether the check of the suspect says that it leads to the effect.
 func (l link) isStated() bool { return l.via.role.kind == breaksFault && len(l.via.path) == 0 }
 
+// isItsPod reports whether the suspect is a pod that provides what has failed, such as that of a network plugin.
+func (l link) isItsPod() bool { return l.isStated() && l.suspect.fault.whole != "" }
+
 // skipped returns how many faults are between the effect and the suspect. None of them explains the effect, since the
 // nearest suspect wins. They do not speak against a suspect that names its reason, such as a duplicate address.
 func (l link) skipped() int {

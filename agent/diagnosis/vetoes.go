@@ -70,7 +70,8 @@ func haveCommon[T comparable](a, b []T) bool {
 // beganLater rejects a suspect that began after the effect. A pod also has to be older than the first sign of that fault
 // on the node: if kube-proxy has hung for an hour, a pod that crashes now does not explain the Services there.
 func beganLater(c *clusterState, l link) bool {
-	if l.suspect.isTooLateFor(l.effect, l.via.guess || l.isMilder()) {
+	isWeak := l.isMilder() && !l.isItsPod()
+	if l.suspect.isTooLateFor(l.effect, l.via.guess || isWeak) {
 		return true
 	}
 	if l.suspect.fault.whole == "" {
@@ -121,10 +122,11 @@ func (c *clusterState) isTooFar(l link) bool {
 }
 
 // hasOwnReason rejects warnings and guesses for a finding that says why it fails. A database that has used its quota does
-// not follow from a network port that flaps.
+// not follow from a network port that flaps. But the errors of a network plugin follow from its pod, even if that is a warning.
 func hasOwnReason(c *clusterState, l link) bool {
 	if l.effect.namesReason() {
-		return l.via.guess || l.suspect.Status != health.Critical
+		isMild := l.suspect.Status != health.Critical && !l.isItsPod()
+		return l.via.guess || isMild
 	}
 	// So does a finding that blames a disk or a certificate, as far as the network is concerned.
 	blamed := c.engine.faults[l.effect.firstBlamed()]
