@@ -108,8 +108,12 @@ func (n *nodeTest) pods(t *testing.T, c *checktest.Checker) {
 		"kube-system/network": "cannot pull an image: container main, ErrImageNeverPull",
 		"kube-system/slow":    "has not been ready for",
 	} {
+		status := health.Warning
+		if subject == "kube-system/coredns" { // the cluster needs only this one
+			status = health.Critical
+		}
 		got := c.Until(t, subject+" "+words, func(s checktest.Seen) bool { // a slow machine needs a while to start the healthy pod, too
-			return s.Is(subject, health.Critical, words) && s.Verdict("kube-system/proxy").Reason == ""
+			return s.Is(subject, status, words) && s.Verdict("kube-system/proxy").Reason == ""
 		})
 		if got.Verdict("default/app").Subject != "" {
 			t.Errorf("verdicts %+v", got.Verdicts)

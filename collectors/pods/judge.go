@@ -52,20 +52,16 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 	}
 
 	count := map[podState]int{ready: 0, waiting: 0, bad: 0, done: 0}
-	for _, pod := range pods {
-		if !c.isSystemPod(pod) {
-			continue
-		}
+	for _, pod := range c.neededFirst(pods) {
 		cause, lastError := c.starts.Explain(pod)
 		state, problem := judgePod(r.Now(), pod, lastError, c.Thresholds.NotReady, restarts)
 		count[state]++
 		if problem != nil && count[bad] <= maxListed {
 			badPod.Set(r, 1, pod.Namespace, pod.Name, problem.reason)
 			name := pod.Namespace + "/" + pod.Name
-			program := c.programOf(pod)
-			finding := problem.addTo(r.About(name, "pod "+name).Breaks(fault.BrokenBy(program)))
+			finding := problem.addTo(r.About(name, "pod "+name).Breaks(c.brokenBy(pod)...)).AtMost(c.worstStatus(pod))
 			// A pod that has never run is not the same, but the reason why the component does not answer.
-			if component := fault.ComponentOf(program); component != "" && finding.Form != fault.NeverRan {
+			if component := fault.ComponentOf(c.programOf(pod)); component != "" && finding.Form != fault.NeverRan {
 				finding.SameAs(component)
 			}
 			if cause != "" {
@@ -77,8 +73,20 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 		podCount.Set(r, float64(n), string(state))
 	}
 	if count[bad] > maxListed {
-		all.Critical("have more problems than are listed: %d pods", count[bad])
+		all.Warning("have more problems than are listed: %d pods", count[bad])
 	}
+}
+
+// neededFirst returns the system pods. Those that the cluster needs come first, so that others do not push them out of the list.
+func (c *checker) neededFirst(pods []*corev1.Pod) []*corev1.Pod {
+	byStatus := map[health.Status][]*corev1.Pod{}
+	for _, pod := range pods {
+		if c.isSystemPod(pod) {
+			worst := c.worstStatus(pod)
+			byStatus[worst] = append(byStatus[worst], pod)
+		}
+	}
+	return append(byStatus[health.Critical], byStatus[health.Warning]...)
 }
 
 // judgeStarts reports what keeps the pods of any namespace from starting. If they are not known, judgePods says so.

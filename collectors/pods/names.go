@@ -7,7 +7,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
 )
@@ -28,12 +27,6 @@ func (p *problem) inContainer(pod *corev1.Pod, container corev1.ContainerStatus)
 		}
 		return finding
 	}}
-}
-
-// programOf returns the add-on or core program that a system pod runs.
-func (c *checker) programOf(pod *corev1.Pod) *addon.Addon {
-	_, workload, _ := strings.Cut(workloadOf(pod), "/")
-	return addon.OfPod(addon.Pod{Name: pod.Name, Node: c.nodeName, Workload: workload, App: pod.Labels[addon.AppLabel]})
 }
 
 // workloadOf returns what kubectl rollout calls the owner of a pod. It is empty for other pods, such as static ones.

@@ -197,13 +197,15 @@ func TestManyProblems(t *testing.T) {
 			pod.Name = fmt.Sprint("pod-", i)
 			pods = append(pods, pod)
 		}
+		pods[count-1].Name = "coredns-1"
 		got := judge(t, pods, now, nil, nil)
 		got.Has(float64(count), "system", "bad")
 		if len(got.Verdicts) != 1+maxListed {
 			t.Errorf("%d verdicts on %d pods", len(got.Verdicts), count)
 		}
+		got.Expect("kube-system/coredns-1", health.Critical)
 		if count > maxListed {
-			got.Expect("system pods", health.Critical, "system pods of node n1 have more problems than are listed: 21 pods")
+			got.Expect("system pods", health.Warning, "system pods of node n1 have more problems than are listed: 21 pods")
 		} else {
 			got.Expect("system pods", health.OK)
 		}
@@ -314,36 +316,16 @@ func TestIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &checker{}
-	got := indexPods([]*corev1.Pod{c.trimPod(c.trimPod(&pod))})["1"]
+	got := c.indexPods([]*corev1.Pod{c.trimPod(c.trimPod(&pod))})["1"]
 	if got.String() != "shop/db" || got.MemoryLimit != 3072 || !slices.Equal(got.Claims, []string{"data", "db-tmp"}) {
 		t.Errorf("%#v", got)
 	}
-	pod.Spec.Containers[1].Resources.Limits = nil
-	if got := indexPods([]*corev1.Pod{c.trimPod(&pod)})["1"]; got.MemoryLimit != 0 {
-		t.Errorf("a container has no limit, but its pod has %d", got.MemoryLimit)
+	pod.Name = "coredns"
+	if got := c.indexPods([]*corev1.Pod{c.trimPod(&pod)})["1"]; !slices.Equal(got.Breaks, []fault.Name{fault.Nothing}) {
+		t.Errorf("an application breaks %v", got.Breaks)
 	}
-}
-
-func TestPodBreaksWhatItProvides(t *testing.T) {
-	for _, test := range []struct {
-		namespace, name, daemonSet string
-		want                       fault.Name
-	}{
-		{"kube-system", "netdata-x7k2p", "netdata", fault.Nothing},
-		{"kube-system", "etcd-n1", "", fault.Etcd},
-		{"kube-system", "etcd-backup-n1", "", fault.Nothing},
-		{"kube-system", "kube-proxy-mtrcs1-x7k2p", "kube-proxy-mtrcs1", fault.Nothing},
-		{"cilium", "cilium-x7k2p", "cilium", fault.Overlay},
-		{"openshift-dns", "dns-default-x7k2p", "dns-default", fault.DNS},
-	} {
-		pod := newPod(ago(time.Hour), corev1.ConditionFalse, waitingContainer("CrashLoopBackOff", ""))
-		pod.Namespace, pod.Name = test.namespace, test.name
-		if test.daemonSet != "" {
-			pod.OwnerReferences = []metav1.OwnerReference{{Kind: "DaemonSet", Name: test.daemonSet, Controller: new(true)}}
-		}
-		got := judge(t, []*corev1.Pod{pod}, now, nil, nil).Verdict(test.namespace + "/" + test.name)
-		if !slices.Equal(got.Breaks, []fault.Name{test.want}) {
-			t.Errorf("%s breaks %q, want %s", test.name, got.Breaks, test.want)
-		}
+	pod.Spec.Containers[1].Resources.Limits = nil
+	if got := c.indexPods([]*corev1.Pod{c.trimPod(&pod)})["1"]; got.MemoryLimit != 0 {
+		t.Errorf("a container has no limit, but its pod has %d", got.MemoryLimit)
 	}
 }

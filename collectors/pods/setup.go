@@ -41,11 +41,3 @@ func (c *checker) reportSetup(r *check.Report, pods []*corev1.Pod) {
 func hasFinished(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
-
-// keepImages returns the containers with only their names and images.
-func keepImages(containers []corev1.Container) (kept []corev1.Container) {
-	for i := range containers {
-		kept = append(kept, corev1.Container{Name: containers[i].Name, Image: containers[i].Image})
-	}
-	return kept
-}

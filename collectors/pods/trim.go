@@ -1,19 +1,12 @@
 package pods
 
 import (
-	"slices"
-
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
-
-func (c *checker) isSystemPod(pod *corev1.Pod) bool {
-	_, labelled := pod.Labels[c.Label]
-	return labelled || slices.Contains(c.Namespaces, pod.Namespace)
-}
 
 // trimPod returns a copy with only what the check uses, to save memory. The informer may pass a copy
 // again, which has to stay the same.
@@ -40,10 +33,21 @@ func (c *checker) trimPod(pod *corev1.Pod) *corev1.Pod {
 	if c.isSystemPod(pod) {
 		trimmed.Status = pod.Status
 		trimmed.Labels = pod.Labels
-		trimmed.Spec.Containers = keepImages(pod.Spec.Containers)
+		trimmed.Spec.Containers = trimContainers(pod.Spec.Containers)
+		trimmed.Spec.Volumes = pod.Spec.Volumes
+		trimmed.Spec.PriorityClassName = pod.Spec.PriorityClassName
 		trimmed.OwnerReferences = pod.OwnerReferences
 	}
 	return trimmed
+}
+
+// trimContainers keeps what tells which program a container runs.
+func trimContainers(containers []corev1.Container) (kept []corev1.Container) {
+	for i := range containers {
+		whole := &containers[i]
+		kept = append(kept, corev1.Container{Name: whole.Name, Image: whole.Image, Args: whole.Args, SecurityContext: whole.SecurityContext})
+	}
+	return kept
 }
 
 func keepKey(all map[string]string, key string) map[string]string {
@@ -72,13 +76,14 @@ func memoryLimit(pod *corev1.Pod) resource.Quantity {
 }
 
 // indexPods describes trimmed pods for other checks.
-func indexPods(pods []*corev1.Pod) map[string]nodepods.Pod {
+func (c *checker) indexPods(pods []*corev1.Pod) map[string]nodepods.Pod {
 	byUID := make(map[string]nodepods.Pod, len(pods))
 	for _, pod := range pods {
 		entry := nodepods.Pod{
 			Namespace:   pod.Namespace,
 			Name:        pod.Name,
 			MemoryLimit: pod.Spec.Resources.Limits.Memory().Value(),
+			Breaks:      c.brokenBy(pod),
 		}
 		for i := range pod.Spec.Volumes {
 			if claim := podstart.ClaimName(pod, &pod.Spec.Volumes[i]); claim != "" {

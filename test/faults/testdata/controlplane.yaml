@@ -93,7 +93,10 @@
 
 - name: image-missing
   id: ^pods kube-system/reporter
-  inject: {cp-1: 'kubectl -n kube-system create deployment reporter --image=registry.example.internal/reporter:1'}
+  inject: # without the label it is only a warning
+    cp-1: |
+      kubectl -n kube-system create deployment reporter --image=registry.example.internal/reporter:1 --dry-run=client -o yaml |
+        sed 's|app: reporter|grapevine.io/system: reporter|' | kubectl create -f -
   words: [IMAGE, 'registry.example.internal/reporter:1']
   failures: [{command: crictl pull, output: failed to resolve reference}]
   after: {what the registry answers: {cp-1: kubectl -n kube-system delete deployment reporter}}

@@ -1,0 +1,94 @@
+package pods
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/addon"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+var (
+	usualNamespaces = addon.Namespaces()
+	systemClasses   = []string{"system-node-critical", "system-cluster-critical"}
+)
+
+// isSystemPod reports whether the check judges a pod.
+func (c *checker) isSystemPod(pod *corev1.Pod) bool {
+	return c.hasLabel(pod) || slices.Contains(c.Namespaces, pod.Namespace) || c.isInstalledElsewhere(pod)
+}
+
+func (c *checker) hasLabel(pod *corev1.Pod) bool {
+	_, found := pod.Labels[c.Label]
+	return found
+}
+
+// isInstalledElsewhere reports whether a program that the cluster needs runs in a namespace of the user's choice. An
+// application with the same name, such as a team's own CoreDNS, has neither the node's network nor a system priority.
+func (c *checker) isInstalledElsewhere(pod *corev1.Pod) bool {
+	if slices.Contains(usualNamespaces, pod.Namespace) {
+		return false // the setting decides
+	}
+	isSetUpAsSystem := pod.Spec.HostNetwork || slices.Contains(systemClasses, pod.Spec.PriorityClassName)
+	return isSetUpAsSystem && fault.BrokenBy(c.programOf(pod)) != fault.Nothing
+}
+
+// programOf returns the add-on or core program that a system pod runs.
+func (c *checker) programOf(pod *corev1.Pod) *addon.Addon {
+	if owner := metav1.GetControllerOf(pod); owner != nil && owner.Kind == "Job" {
+		return addon.Unknown // it may be named after what it installs
+	}
+	_, workload, _ := strings.Cut(workloadOf(pod), "/")
+	known := addon.Pod{Name: pod.Name, Node: c.nodeName, Workload: workload, App: pod.Labels[addon.AppLabel]}
+	for i := range pod.Spec.Containers {
+		known.Args = append(known.Args, pod.Spec.Containers[i].Args...)
+	}
+	return addon.OfPod(known)
+}
+
+// worstStatus is critical for a system pod that the cluster needs, or that a user has marked with the label.
+func (c *checker) worstStatus(pod *corev1.Pod) health.Status {
+	if c.hasLabel(pod) || fault.BrokenBy(c.programOf(pod)) != fault.Nothing {
+		return health.Critical
+	}
+	return health.Warning
+}
+
+// brokenBy returns the faults that may follow when a pod does not run. For a program that is not known, the directories
+// and rights of its pod tell. Its warning then becomes a critical cause if another check finds such a fault.
+func (c *checker) brokenBy(pod *corev1.Pod) []fault.Name {
+	if !c.isSystemPod(pod) {
+		return []fault.Name{fault.Nothing}
+	}
+	program := c.programOf(pod)
+	switch {
+	case program.Provides == addon.SecondaryNetworks:
+		return []fault.Name{fault.PodStart}
+	case program != addon.Unknown:
+		return []fault.Name{fault.BrokenBy(program)}
+	case mountsFromNode(pod, "/plugins_registry"): // where CSI drivers register with the kubelet
+		return []fault.Name{fault.PodStorage}
+	case mountsFromNode(pod, "/net.d"), mountsFromNode(pod, "/cni/bin"), administersNodeNetwork(pod):
+		return []fault.Name{fault.Overlay, fault.PodStart}
+	}
+	return []fault.Name{fault.Nothing}
+}
+
+// mountsFromNode reports whether a pod has a hostPath volume whose path has this end.
+func mountsFromNode(pod *corev1.Pod, end string) bool {
+	return slices.ContainsFunc(pod.Spec.Volumes, func(volume corev1.Volume) bool {
+		return volume.HostPath != nil && strings.HasSuffix(path.Clean(volume.HostPath.Path), end)
+	})
+}
+
+func administersNodeNetwork(pod *corev1.Pod) bool {
+	return pod.Spec.HostNetwork && slices.ContainsFunc(pod.Spec.Containers, func(container corev1.Container) bool {
+		rights := container.SecurityContext
+		return rights != nil && rights.Capabilities != nil && slices.Contains(rights.Capabilities.Add, "NET_ADMIN")
+	})
+}
