@@ -21,7 +21,12 @@ type path struct {
 	tcpSize int  // size of the largest packet that TCP sends
 	passed  int  // largest size that passes in both directions; 0: not known, as packets of all sizes are lost
 	arrived bool // whether packets of tcpSize reach the peer; if they are lost then, it is on the way back
+
+	podsPass bool // the smaller packets of the probe pods pass; set by decisivePaths
 }
+
+// losesLargePackets is false if packets of all sizes are lost.
+func (p *path) losesLargePackets() bool { return p.passed > 0 && p.passed < p.tcpSize }
 
 // prober is implemented by echo.Prober.
 type prober interface {

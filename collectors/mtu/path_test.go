@@ -78,7 +78,9 @@ func TestPath(t *testing.T) {
 			p := &path{peer: "n2", network: "host", address: address, prober: &c.network, answerTimeout: time.Minute}
 			got := checktest.Of(func(ctx context.Context, r *check.Report) error {
 				p.measure(ctx)
-				p.judge(r)
+				for _, decisive := range decisivePaths([]*path{p}) {
+					decisive.judge(r)
+				}
 				return nil
 			}, time.Minute).Run(t)
 			switch {
@@ -168,5 +170,35 @@ func TestRun(t *testing.T) {
 	got := checktest.Start(t, Check.Settings(), env).Await(t, "n2", health.OK)
 	if len(got.Verdicts) != 1 {
 		t.Errorf("%+v", got.Verdicts)
+	}
+}
+
+func TestProbePodsOverruleNodes(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes, pods path
+		status      health.Status
+		passed      float64
+	}{
+		"only nodes lose large packets": {path{tcpSize: 1450, passed: 1400}, path{tcpSize: 1450, passed: 1450}, health.OK, 1450},
+		"only pods lose them":           {path{tcpSize: 1450, passed: 1450}, path{tcpSize: 1500, passed: 1450}, health.Critical, 1450},
+		"both lose them":                {path{tcpSize: 1500, passed: 1400}, path{tcpSize: 1450, passed: 1400}, health.Critical, 1400},
+		"pods send smaller packets":     {path{tcpSize: 9000, passed: 1500}, path{tcpSize: 1450, passed: 1450}, health.Warning, 1500},
+		"pods are not measured":         {path{tcpSize: 1450, passed: 1400}, path{}, health.Critical, 1400},
+	} {
+		t.Run(name, func(t *testing.T) {
+			paths := []*path{&c.nodes, &c.pods}
+			for _, p := range paths {
+				p.peer = "n2"
+				p.network = "overlay"
+			}
+			got := checktest.Of(func(_ context.Context, r *check.Report) error {
+				for _, p := range decisivePaths(paths) {
+					p.judge(r)
+				}
+				return nil
+			}, time.Minute).Run(t)
+			got.Expect("n2", c.status)
+			got.Has(c.passed, "path_bytes", "n2", "overlay")
+		})
 	}
 }
