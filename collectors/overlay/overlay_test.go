@@ -14,6 +14,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/netsim"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMain(m *testing.M) { checktest.Main(m, Check) }
@@ -137,6 +138,15 @@ func TestProbePods(t *testing.T) {
 		c.Await(t, step.host.Name, step.status, step.text)
 		heal()
 	}
+
+	t.Log("the node needs no address in the pod network while its pods work")
+	try.Must(t, n1.IP("address", "add", "192.0.2.1/32", "dev", "lo"))
+	s.Interface = "lo"
+	other := checktest.On(t, s, n1)
+	other.Mesh, other.ProbePod = c.Mesh, c.ProbePod
+	other.Run(t)
+	try.Must(t, n1.IP("address", "delete", "192.0.2.1/32", "dev", "lo"))
+	other.Await(t, "n1", health.OK)
 
 	t.Log("without a probe pod, other pods only excuse a silent node")
 	peer := &c.Mesh.Others[1]

@@ -183,22 +183,25 @@ func TestProbePods(t *testing.T) {
 	fails := func() *probedPath { return silent(func(p *probedPath) { p.arrivedKnown = true }) }
 	pod := func(p *probedPath) *probedPath { p.betweenPods = true; return p }
 	ipv6 := func(p *probedPath) *probedPath { p.addr = netip.MustParseAddr("fd00::1"); return p }
-	noUDP := fails()
-	noUDP.tcpErr = nil
+	noUDP := func() *probedPath { p := fails(); p.tcpErr = nil; return p }
 	refuses := silent(func(p *probedPath) { p.tcpErr = syscall.ECONNREFUSED })
 	for name, c := range map[string]struct {
 		paths     []*probedPath
 		own, peer health.Status
 		loss      float64
 	}{
-		"IPv6 fails between pods":    {[]*probedPath{pod(works()), ipv6(pod(fails()))}, health.OK, health.Critical, 1},
-		"IPv6 fails between nodes":   {[]*probedPath{ipv6(fails()), pod(works())}, health.OK, health.Critical, 1},
-		"the tunnel drops UDP":       {[]*probedPath{noUDP, pod(works())}, health.OK, health.Critical, 1},
-		"the tunnel is broken":       {[]*probedPath{fails(), pod(fails())}, health.OK, health.Critical, 1},
-		"the node is protected":      {[]*probedPath{fails(), pod(works())}, health.OK, health.OK, 0},
-		"the probe pod restarts":     {[]*probedPath{works(), pod(refuses)}, health.OK, health.OK, 0},
-		"a policy isolates the pods": {[]*probedPath{works(), pod(fails())}, health.Unknown, health.OK, 0},
-		"the peer is down":           {[]*probedPath{silent(nil), pod(silent(nil))}, health.OK, health.Unknown, 1},
+		"IPv6 fails between pods":       {[]*probedPath{pod(works()), ipv6(pod(fails()))}, health.OK, health.Critical, 1},
+		"IPv6 fails between nodes":      {[]*probedPath{ipv6(fails()), pod(works())}, health.OK, health.Critical, 1},
+		"the tunnel drops UDP":          {[]*probedPath{noUDP(), pod(noUDP())}, health.OK, health.Critical, 1},
+		"only the node gets no UDP":     {[]*probedPath{noUDP(), pod(works())}, health.OK, health.OK, 0},
+		"only the node loses packets":   {[]*probedPath{answered(2, time.Millisecond), pod(works())}, health.OK, health.OK, 0},
+		"both lose packets":             {[]*probedPath{answered(2, time.Millisecond), pod(answered(7, time.Millisecond))}, health.OK, health.Critical, 0.75},
+		"a protected node, a lossy pod": {[]*probedPath{fails(), pod(answered(7, time.Millisecond))}, health.OK, health.OK, 0.125},
+		"the tunnel is broken":          {[]*probedPath{fails(), pod(fails())}, health.OK, health.Critical, 1},
+		"the node is protected":         {[]*probedPath{fails(), pod(works())}, health.OK, health.OK, 0},
+		"the probe pod restarts":        {[]*probedPath{works(), pod(refuses)}, health.OK, health.OK, 0},
+		"a policy isolates the pods":    {[]*probedPath{works(), pod(fails())}, health.Unknown, health.OK, 0},
+		"the peer is down":              {[]*probedPath{silent(nil), pod(silent(nil))}, health.OK, health.Unknown, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, peers := newNetwork(true), []*probedPeer{newPeer("node-b", c.paths...)}

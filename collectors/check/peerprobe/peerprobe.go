@@ -27,8 +27,12 @@ type Network struct {
 	SourceAddrs []netip.Addr // of this node in the pod network, at most one of each family
 	Inspector   netpath.Inspector
 
-	protected map[netip.Addr]time.Time // when an address of a node was last silent while its probe pod responded
+	protected map[netip.Addr]time.Time // when an address of a node last did worse than its probe pod
+	podsWork  bool                     // see PodsWork
 }
+
+// PodsWork reports whether the probe pod has reached another one in the last run.
+func (n *Network) PodsWork() bool { return n.podsWork }
 
 // Check probes the neighbours of this node at the same time. It reports a result for each of them
 // and one for this node, and returns the latter.
@@ -59,6 +63,7 @@ func (n *Network) Check(ctx context.Context, r *check.Report, env *check.Env) *c
 		}
 		return !pod.Works() || isWithdrawn(env.Mesh, p, path)
 	})
+	n.podsWork = anyPath(peers, func(path *probedPath) bool { return path.betweenPods && !path.isSilent() })
 	n.removeProtected(peers, r.Now())
 	for _, p := range peers {
 		for _, path := range p.paths {

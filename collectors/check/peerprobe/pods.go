@@ -18,6 +18,8 @@ import (
 
 func (p *probedPath) isSilent() bool { return len(p.burst.Answers) == 0 && p.tcpErr != nil }
 
+func (p *probedPath) isFlawless() bool { return p.loss == 0 && p.tcpErr == nil }
+
 func (p *probedPath) isRefused() bool {
 	return p.burst.Refused() || errors.Is(p.tcpErr, syscall.ECONNREFUSED)
 }
@@ -43,7 +45,7 @@ func anyPath(peers []*probedPeer, matches func(*probedPath) bool) bool {
 
 // isWithdrawn reports whether a path has lost packets to a probe pod that has ended meanwhile.
 func isWithdrawn(mesh check.Mesh, p *probedPeer, path *probedPath) bool {
-	if path.loss == 0 && path.tcpErr == nil {
+	if path.isFlawless() {
 		return false
 	}
 	return !slices.ContainsFunc(mesh.Peers(), func(now neighbours.Peer) bool {
@@ -54,15 +56,15 @@ func isWithdrawn(mesh check.Mesh, p *probedPeer, path *probedPath) bool {
 // rolloutTime is how long a node may be without its probe pod when that is replaced.
 const rolloutTime = 10 * time.Minute
 
-// removeProtected removes the silent addresses of nodes whose pods respond over the same path: a firewall protects
-// the node's own ports from the pod network.
+// removeProtected removes the addresses of nodes that lose packets, if pods do better over the same path: a firewall
+// protects the node's own ports from the pod network.
 func (n *Network) removeProtected(peers []*probedPeer, now time.Time) {
 	if n.protected == nil {
 		n.protected = make(map[netip.Addr]time.Time)
 	}
 	maps.DeleteFunc(n.protected, func(_ netip.Addr, seen time.Time) bool { return now.Sub(seen) > rolloutTime })
 	removePaths(peers, func(p *probedPeer, path *probedPath) bool {
-		if path.betweenPods || !path.isSilent() {
+		if path.betweenPods || path.isFlawless() {
 			delete(n.protected, path.addr)
 			return false
 		}
@@ -71,7 +73,9 @@ func (n *Network) removeProtected(peers []*probedPeer, now time.Time) {
 			_, wasProtected := n.protected[path.addr]
 			return wasProtected || path.podResponds
 		}
-		if p.paths[i].isSilent() {
+		ofPods := p.paths[i]
+		onlyPodsRespond := path.isSilent() && !ofPods.isSilent()
+		if !onlyPodsRespond && !ofPods.isFlawless() {
 			return path.podResponds
 		}
 		n.protected[path.addr] = now
