@@ -189,6 +189,19 @@ func (e *Env) Kubernetes(o kube.Options) (*kube.Client, error) {
 	return kube.New(o)
 }
 
+// OthersWith counts the other nodes that are up and whose fact about a subject is true.
+func (e *Env) OthersWith(name health.FactName, subject string) (count int) {
+	if e.Facts == nil {
+		return 0
+	}
+	for node, facts := range e.Facts(name) {
+		if node != e.Node && facts.About(subject).Bool() {
+			count++
+		}
+	}
+	return count
+}
+
 // Prober asks the responders of other nodes.
 func (e *Env) Prober() echo.Prober {
 	return echo.Prober{Node: e.Node, Keys: e.Mesh.EchoKeys, Now: e.Now}

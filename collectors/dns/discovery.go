@@ -75,6 +75,11 @@ func (d *discovery) refresh(ctx context.Context, maxAge time.Duration) {
 	}
 }
 
+// hasNoEndpoints reports whether the Service is known to have no pod that is ready.
+func (d *discovery) hasNoEndpoints() bool {
+	return d.err == nil && len(d.serviceIPs) > 0 && len(d.endpoints) == 0
+}
+
 func lacksPermission(err error) bool {
 	e, ok := errors.AsType[*kube.Error](err)
 	return ok && e.IsCredentials

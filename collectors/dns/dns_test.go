@@ -35,9 +35,11 @@ func serve(t *testing.T, protocols string, handle handler) netip.AddrPort {
 }
 
 // serveAt shuts down the server of a protocol that is not to be served, so that the port is closed.
-func serveAt(t *testing.T, ip, protocols string, handle handler) netip.AddrPort {
+func serveAt(t *testing.T, ip, protocols string, handle handler, firewalls ...func(testing.TB, syscall.Conn)) netip.AddrPort {
 	t.Helper()
-	listener, err := net.Listen("tcp", ip+":0")
+	var config net.ListenConfig
+	config.SetMultipathTCP(false) // it has no filters
+	listener, err := config.Listen(t.Context(), "tcp", ip+":0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,6 +47,10 @@ func serveAt(t *testing.T, ip, protocols string, handle handler) netip.AddrPort 
 	packets, err := net.ListenPacket("udp", addr.String())
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, firewall := range firewalls {
+		firewall(t, listener.(*net.TCPListener))
+		firewall(t, packets.(*net.UDPConn))
 	}
 	for protocol, s := range map[string]*dns.Server{"udp": {PacketConn: packets}, "tcp": {Listener: listener}} {
 		started := make(chan struct{})

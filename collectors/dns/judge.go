@@ -1,11 +1,11 @@
 package dns
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -31,6 +31,13 @@ func (c *checker) judgeServer(r *check.Report, s *server, all []*server) {
 	if c.OutsideName != "" {
 		exportLatency(r, s, "outside", &s.outside)
 	}
+	if s.isOnlyForPods() {
+		subject.Note("it answers pods, but not this node: pods with hostNetwork do not reach it")
+	}
+	if c.isUntestable(s, r.Now()) {
+		subject.Unknown("cannot be tested: cluster DNS answers only pods, and this node has no probe pod")
+		return
+	}
 	if !s.answered() {
 		c.judgeSilent(subject, s, all)
 		return
@@ -55,6 +62,12 @@ func (c *checker) judgeServer(r *check.Report, s *server, all []*server) {
 	}
 }
 
+// isUntestable reports whether a server has lost queries that it is not expected to answer.
+func (c *checker) isUntestable(s *server, now time.Time) bool {
+	hasLostQueries := s.udp.err != nil || s.tcp.err != nil || s.earlierProblem() != ""
+	return s.isClusterDNS() && hasLostQueries && !c.discovery.hasNoEndpoints() && c.podsOnly.IsUntestable(c.env, now)
+}
+
 // exportLatency exports how long a server took to answer one kind of question.
 func exportLatency(r *check.Report, s *server, question string, a *answer) {
 	lastTook.Set(r, a.took.Seconds(), s.String(), question)
@@ -69,7 +82,10 @@ func (c *checker) judgeSilent(subject *check.Subject, s *server, all []*server) 
 	otherAnswers := func(isRelated func(*server) bool) bool {
 		return slices.ContainsFunc(all, func(other *server) bool { return isRelated(other) && other.answered() })
 	}
-	hasNoEndpoints := c.discovery.err == nil && len(c.discovery.serviceIPs) > 0 && len(c.discovery.endpoints) == 0
+	hasNoEndpoints := c.discovery.hasNoEndpoints()
+	if s.isClusterDNS() && s.fromPod == nil && !hasNoEndpoints {
+		problem += " (asked from the node, without a probe pod)"
+	}
 	switch {
 	case s.endpoint != nil && c.discovery.err != nil:
 		subject.Unknown("does not answer, and may no longer exist: %s; %v", problem, c.discovery.err)
@@ -109,7 +125,7 @@ func judgeProtocols(subject *check.Subject, s *server) {
 // judgeLostQueries judges a server that has answered only a repeated query. The cause may be an
 // endpoint behind it that does not answer.
 func judgeLostQueries(subject *check.Subject, s *server, all []*server) {
-	problem := cmp.Or(s.udp.earlierProblem, s.tcp.earlierProblem, s.outside.earlierProblem)
+	problem := s.earlierProblem()
 	if problem == "" {
 		return
 	}

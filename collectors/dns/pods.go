@@ -15,7 +15,7 @@ import (
 // asSeenBy returns the server for the queries of a pod, or nil if pods do not query it. pod may be nil.
 func (s *server) asSeenBy(pod *probepod.Pod) *server {
 	_, hasFamily := pod.AddrFor(s.Addr())
-	if !hasFamily || !s.isClusterDNS() || s.endpoint != nil {
+	if !hasFamily || !s.isClusterDNS() {
 		return nil
 	}
 	return &server{AddrPort: s.AddrPort, queryName: s.queryName, pod: pod}
@@ -23,7 +23,7 @@ func (s *server) asSeenBy(pod *probepod.Pod) *server {
 
 // judgeFromPod reports a server that does not answer the probe pod, unless the node's own queries say more.
 func (c *checker) judgeFromPod(ctx context.Context, subject *check.Subject, s *server, all []*server) {
-	if s.fromPod == nil || !s.fromPod.pod.Works() {
+	if s.fromPod == nil || s.endpoint != nil || !s.fromPod.pod.Works() {
 		return
 	}
 	ofNode := s.udp

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,7 @@ type answer struct {
 	err       error // why there is no answer
 
 	earlierProblem string // why earlier attempts had no answer; empty if there were none
+	onlyForPods    bool   // the probe pod has got it, and the node none at all
 }
 
 const maxAddresses = 16
@@ -50,10 +52,10 @@ func (c *checker) queryServers(ctx context.Context, servers []*server) {
 	defer cancel()
 	var queries check.Parallel
 	for _, s := range servers {
+		s.fromPod = s.asSeenBy(c.env.Probe())
 		queries.Go(func() { s.udp = c.queryWithRetries(ctx, "udp", s, s.queryName) })
 		queries.Go(func() { s.tcp = c.queryWithRetries(ctx, "tcp", s, s.queryName) })
-		s.fromPod = s.asSeenBy(c.env.Probe())
-		if s.fromPod != nil {
+		if s.fromPod != nil && s.endpoint == nil { // pods use the Service
 			queries.Go(func() { s.fromPod.udp = c.queryWithRetries(ctx, "udp", s.fromPod, s.queryName) })
 			queries.Go(func() { s.fromPod.tcp = c.queryWithRetries(ctx, "tcp", s.fromPod, s.queryName) })
 		}
@@ -74,25 +76,38 @@ func (c *checker) queryOutside(ctx context.Context, s *server) answer {
 }
 
 // queryWithRetries repeats a query that cluster DNS does not answer. Behind a Service the next queries
-// may reach other endpoints, so one dead endpoint is not mistaken for a blocked protocol.
+// may reach other endpoints, so one dead endpoint is not mistaken for a blocked protocol. The probe pod repeats
+// the queries of the node, too: cluster DNS is for pods, so their answers count.
 func (c *checker) queryWithRetries(ctx context.Context, network string, s *server, name string) answer {
 	first := c.query(ctx, network, s, name)
 	if first.err == nil || !s.isClusterDNS() {
 		return first
 	}
-	var retries [4]answer
+	var own, ofPod []answer
 	var queries check.Parallel
-	for i := range retries {
-		queries.Go(func() { retries[i] = c.query(ctx, network, s, name) })
+	queries.Go(func() { own = c.retry(ctx, network, s, name) })
+	if s.fromPod != nil {
+		queries.Go(func() { ofPod = c.retry(ctx, network, s.fromPod, name) })
 	}
 	queries.Wait()
-	for _, retry := range retries {
-		if retry.err == nil {
-			retry.earlierProblem = first.problem()
-			return retry
-		}
+	answers := slices.Concat(ofPod, own)
+	if len(answers) == 0 {
+		return first
 	}
-	return first
+	a := answers[0]
+	a.onlyForPods = len(own) == 0
+	if len(ofPod) < retries {
+		a.earlierProblem = first.problem()
+	}
+	return a
+}
+
+const retries = 4
+
+// retry sends a query several times at once, and returns the answers that it gets.
+func (c *checker) retry(ctx context.Context, network string, s *server, name string) []answer {
+	answers := check.Map(slices.Repeat([]string{name}, retries), func(name string) answer { return c.query(ctx, network, s, name) })
+	return slices.DeleteFunc(answers, func(a answer) bool { return a.err != nil })
 }
 
 // query queries IPv4 addresses and, if there are none, IPv6 addresses.

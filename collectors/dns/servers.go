@@ -33,11 +33,17 @@ type server struct {
 	outside answer // to the query for the outside name
 
 	pod     *probepod.Pod // from which it is queried; nil: from the node
-	fromPod *server       // with the answers that the probe pod gets; nil if that does not query it
+	fromPod *server       // with the answers that the probe pod gets; nil if that cannot query it
 }
 
-func (s *server) isClusterDNS() bool { return s.queryName != localhost }
-func (s *server) answered() bool     { return s.udp.err == nil || s.tcp.err == nil }
+func (s *server) isClusterDNS() bool  { return s.queryName != localhost }
+func (s *server) answered() bool      { return s.udp.err == nil || s.tcp.err == nil }
+func (s *server) isOnlyForPods() bool { return s.udp.onlyForPods }
+
+// earlierProblem returns why a query had to be repeated; empty if none had.
+func (s *server) earlierProblem() string {
+	return cmp.Or(s.udp.earlierProblem, s.tcp.earlierProblem, s.outside.earlierProblem)
+}
 
 // serverList has each address once, with its first role.
 type serverList []*server

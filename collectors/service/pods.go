@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -11,30 +12,43 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
 	"github.com/grapevine-mesh/grapevine/internal/network/probe"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 )
 
 // attempts is how many connections tell a dead endpoint from a Service that does not work.
 const attempts = 8
 
-// checkFromPod connects from the probe pod to a Service that the node has reached.
-func (c *checker) checkFromPod(ctx context.Context, subject *check.Subject, address string) {
+// podFor returns the probe pod, or nil if there is none with an address of the same family as the Service.
+func (c *checker) podFor(address string) *probepod.Pod {
 	pod := c.env.Probe()
 	service, _ := netip.ParseAddrPort(address)
-	source, hasFamily := pod.AddrFor(service.Addr())
-	if !hasFamily {
-		return
+	if _, hasFamily := pod.AddrFor(service.Addr()); !hasFamily {
+		return nil
 	}
-	fromPod := &net.Dialer{Control: pod.Control}
-	if connectAll(ctx, fromPod, address, 1)[0] == nil {
-		return
+	return pod
+}
+
+func dialerIn(pod *probepod.Pod) *net.Dialer { return &net.Dialer{Control: pod.Control} }
+
+// onlyPodConnects reports whether all connections of the probe pod succeed, and none of the node.
+func onlyPodConnects(ctx context.Context, pod *probepod.Pod, address string) bool {
+	if errors.Join(connectAll(ctx, dialerIn(pod), address, attempts)...) != nil {
+		return false
 	}
-	errs := connectAll(ctx, fromPod, address, attempts)
+	return !slices.Contains(connectAll(ctx, new(net.Dialer), address, attempts), nil)
+}
+
+// explainPodFailure judges a Service that the node has reached, and the probe pod has not.
+func (c *checker) explainPodFailure(ctx context.Context, subject *check.Subject, pod *probepod.Pod, address string) {
+	errs := connectAll(ctx, dialerIn(pod), address, attempts)
 	if slices.Contains(errs, nil) || !pod.Works() {
 		return
 	}
 	if connectAll(ctx, new(net.Dialer), address, 1)[0] != nil {
 		return // it has just failed for the node, too
 	}
+	service, _ := netip.ParseAddrPort(address)
+	source, _ := pod.AddrFor(service.Addr())
 	if obstacle := c.inspector.ToService(source, netpath.TCP, c.endpointPort(ctx)); obstacle != nil {
 		subject.Critical("cannot be reached from pods: %s", obstacle.Text).Is(obstacle.Form).RulesOut(fault.APIServer)
 		return

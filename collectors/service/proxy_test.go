@@ -3,10 +3,12 @@ package service
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +20,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestProxyThatDoesNotStart(t *testing.T) {
@@ -106,4 +109,35 @@ func TestFromProbePod(t *testing.T) {
 		s := &settings{Timing: check.Every(time.Minute, 3*time.Second), ServiceAddress: check.HostPort(silentAddress(t))}
 		checktest.Start(t, s, env).Await(t, string(s.ServiceAddress), status)
 	}
+}
+
+func TestOnlyPodsConnect(t *testing.T) {
+	var config net.ListenConfig
+	config.SetMultipathTCP(false) // it has no filters
+	listener, err := config.Listen(t.Context(), "tcp", "127.0.0.1:0")
+	try.Must(t, err)
+	defer listener.Close()
+	checktest.AllowOnlyPods(t, listener.(*net.TCPListener))
+	address := listener.Addr().String()
+	var sockets, deaf atomic.Int32
+	pod, _ := checktest.ProbePod(t, checktest.PodAddr, func(family, kind, protocol int) (int, error) {
+		if sockets.Add(1) == deaf.Load() {
+			return checktest.DeafSocket(family, kind, protocol)
+		}
+		return checktest.PodSocket(family, kind, protocol)
+	})
+	env := checktest.Node(t, nil)
+	env.ProbePod = func() *probepod.Pod { return pod }
+	c := checktest.Start(t, &settings{Timing: check.Every(time.Minute, 2*time.Second), ServiceAddress: check.HostPort(address)}, env)
+	c.Await(t, address, health.OK, "pods reach it, but this node and pods with hostNetwork do not")
+
+	c.Until(t, "a lost connection of the pod is a warning", func(s checktest.Seen) bool {
+		deaf.Store(sockets.Load() + 2)
+		return s.Is(address, health.Warning, "fails for some connections")
+	})
+
+	pod = nil
+	c.Run(t).Expect(address, health.Unknown, "only pods reach it, and this node has no probe pod")
+	c.Now = func() time.Time { return time.Now().Add(time.Hour) }
+	c.Run(t).Expect(address, health.Critical, "cannot be reached from this node")
 }

@@ -31,6 +31,7 @@ var DNSKind = &Kind{
 		{On: Kubectl, Text: "See whether the DNS pods run", Command: addon.ListDNSPods},
 		{On: Kubectl, Text: "If the DNS pods run, read their logs", Command: addon.ShowDNSLogs},
 		{On: FaultyNode, Text: "Query cluster DNS", Command: "dig @{host} kubernetes.default.svc.cluster.local +time=2 +tries=1"},
+		{On: Kubectl, Text: "If only nodes get no answer, look for a network policy that lets only pods reach cluster DNS", Command: "kubectl get networkpolicies -A"},
 	},
 	Forms: map[Form]Variant{
 		Firewall:     firewallVariant,

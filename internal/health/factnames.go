@@ -21,6 +21,11 @@ const (
 	TopUsers          FactName = "top-users"          // by resource that is short: its largest users, for people
 )
 
+// The facts about the network. Their value is true; otherwise they are absent.
+const (
+	PodsOnly FactName = "pods-only" // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
+)
+
 // The facts about the Nodes of Kubernetes. Only the agent that compares them with the mesh has the last two.
 const (
 	KubernetesNode    FactName = "kubernetes-node"     // the name of this host's Node, once the API server has returned it

@@ -2,11 +2,14 @@ package checktest
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"math"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -51,4 +54,34 @@ func DeafSocket(family, kind, protocol int) (int, error) {
 	}
 	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET}}
 	return fd, unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll)
+}
+
+// PodAddr is the address from which the sockets of PodSocket send, so that a server can tell them from those of the node.
+var PodAddr = netip.MustParseAddr("127.0.0.77")
+
+// PodSocket creates an IPv4 socket that is bound to PodAddr.
+func PodSocket(family, kind, protocol int) (int, error) {
+	fd, err := unix.Socket(family, kind, protocol)
+	if err != nil {
+		return 0, err
+	}
+	return fd, unix.Bind(fd, &unix.SockaddrInet4{Addr: PodAddr.As4()})
+}
+
+// AllowOnlyPods makes the socket of a server drop the packets that are not from PodAddr, as a network policy does.
+func AllowOnlyPods(t testing.TB, server syscall.Conn) {
+	t.Helper()
+	const sourceAddress = 1<<32 - 0x100000 + 12 // from SKF_NET_OFF, the start of the IP header
+	program := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: sourceAddress},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: binary.BigEndian.Uint32(PodAddr.AsSlice()), Jf: 1},
+		{Code: unix.BPF_RET, K: math.MaxUint16},
+		{Code: unix.BPF_RET},
+	}
+	conn, err := server.SyscallConn()
+	try.Must(t, err)
+	try.Must(t, conn.Control(func(fd uintptr) {
+		err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+	}))
+	try.Must(t, err)
 }
