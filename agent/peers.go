@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/meshhealth"
 	"github.com/grapevine-mesh/grapevine/collectors/overlay"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -25,8 +26,7 @@ func (m checkMesh) Candidates(job string) (names []string) {
 	view := m.agent.mesh.View()
 	for i := range view.Nodes {
 		n := &view.Nodes[i]
-		isRunning := n.Up && n.Member.State != clusterview.Left
-		if isRunning && n.Name != view.Self && n.Snapshot.FactsOf(health.CanAsk).About(job).Bool() {
+		if n.Up && isInCluster(n) && n.Name != view.Self && n.Snapshot.FactsOf(health.CanAsk).About(job).Bool() {
 			names = append(names, n.Name)
 		}
 	}
@@ -39,11 +39,16 @@ func (m checkMesh) Peers() []neighbours.Peer {
 	peers := make([]neighbours.Peer, 0, len(view.Nodes))
 	for i := range view.Nodes {
 		n := &view.Nodes[i]
-		if n.Name != view.Self && n.Member.State != clusterview.Left {
+		if n.Name != view.Self && isInCluster(n) {
 			peers = append(peers, m.agent.peerOf(n))
 		}
 	}
 	return peers
+}
+
+// isInCluster reports whether a node is probed, and may work for the cluster. One that is deleted shows no problems.
+func isInCluster(n *clusterview.Node) bool {
+	return n.Member.State != clusterview.Left && n.Member.Maintenance != string(check.Deleted)
 }
 
 func (a *Agent) factsByNode(name health.FactName) map[string]health.Facts {

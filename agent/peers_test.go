@@ -30,3 +30,12 @@ func TestPeerWithWrongAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedNodeIsNotInCluster(t *testing.T) {
+	t.Parallel()
+	for maintenance, want := range map[string]bool{"": true, "cordoned": true, "deleted": false} {
+		if got := isInCluster(&clusterview.Node{Member: clusterview.Member{Maintenance: maintenance}}); got != want {
+			t.Errorf("in the maintenance %q: %v", maintenance, got)
+		}
+	}
+}

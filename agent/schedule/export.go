@@ -20,7 +20,7 @@ var Metrics = check.MetricsOf("")
 
 var (
 	statusMetric      = Metrics.Gauge("check_status", "Result for the subject: 0 ok, 1 warning, 2 critical, 3 unknown.", "check", "subject").Share()
-	maintenanceMetric = Metrics.Gauge("node_maintenance", "1 while problems of the node are shown as unknown, because it is shutting down, starting up or cordoned.", "reason").Share()
+	maintenanceMetric = Metrics.Gauge("node_maintenance", "1 while problems of the node are shown as unknown, because it is shutting down, starting up or cordoned, or are not shown, because its Node was deleted.", "reason").Share()
 	startDelayMetric  = Metrics.Gauge("check_start_delay_seconds", "Longest start delay of the last runs. If it is high, the agent needs more CPU time.").Share()
 	enabledMetric     = Metrics.Gauge("check_enabled", "Whether the check runs on this node.", "check")
 	durationMetric    = Metrics.Gauge("check_duration_seconds", "Time the last run of the check took.", "check")
@@ -93,8 +93,9 @@ func (e *export) addRecord(name string, rec *record, states []check.State) {
 		e.addSample(failuresMetric, float64(rec.failures), name)
 	}
 	for subject, s := range rec.subjects {
-		result := excuseProblem(s.shown, rec.Workload, states)
-		e.addSample(statusMetric, float64(result.Status), rec.Name, subject)
+		if result, isShown := excuseProblem(s.shown, rec.Workload, states); isShown {
+			e.addSample(statusMetric, float64(result.Status), rec.Name, subject)
+		}
 	}
 	for _, sample := range rec.content.Samples {
 		if sample.Metric.Type != health.Histogram {

@@ -82,8 +82,8 @@ func TestStateIsAnnouncedAndOutlastsARunThatHangs(t *testing.T) {
 
 func TestStateOfTheNodeExcusesOnlyProblems(t *testing.T) {
 	for status, want := range map[health.Status]health.Status{health.OK: health.OK, health.Warning: health.Unknown, health.Critical: health.Unknown} {
-		if got := excuseProblem(health.Result{Status: status}, false, []check.State{check.Starting}).Status; got != want {
-			t.Errorf("%v becomes %v", status, got)
+		if got, isShown := excuseProblem(health.Result{Status: status}, false, []check.State{check.Starting}); got.Status != want || !isShown {
+			t.Errorf("%v becomes %v", status, got.Status)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -23,7 +24,9 @@ func (s *Schedule) Results() []health.Result {
 	results := slices.Grow([]health.Result(nil), count)
 	for _, rec := range s.records {
 		for _, subject := range rec.subjects {
-			results = append(results, excuseProblem(subject.shown, rec.Workload, states))
+			if result, isShown := excuseProblem(subject.shown, rec.Workload, states); isShown {
+				results = append(results, result)
+			}
 		}
 	}
 	sortResults(results)
@@ -71,7 +74,7 @@ func (s *Schedule) statesLocked() []check.State {
 
 // byImportance returns each of the states once, the most important first.
 func byImportance(states []check.State) (sorted []check.State) {
-	for _, state := range []check.State{check.ShuttingDown, check.Starting, check.Cordoned} {
+	for _, state := range []check.State{check.Deleted, check.ShuttingDown, check.Starting, check.Cordoned} {
 		if slices.Contains(states, state) {
 			sorted = append(sorted, state)
 		}
@@ -80,17 +83,21 @@ func byImportance(states []check.State) (sorted []check.State) {
 }
 
 // excuseProblem returns r as unknown if it is a problem that is expected in one of the states of
-// the node. A cordoned node excuses only checks of its workload.
-func excuseProblem(r health.Result, workload bool, states []check.State) health.Result {
+// the node. A cordoned node excuses only checks of its workload. The only problem of a deleted node
+// that is shown is its deletion.
+func excuseProblem(r health.Result, workload bool, states []check.State) (_ health.Result, isShown bool) {
+	if slices.Contains(states, check.Deleted) {
+		return r, r.Status == health.OK || r.Form == fault.Removed
+	}
 	if r.Status != health.Warning && r.Status != health.Critical {
-		return r
+		return r, true
 	}
 	for _, state := range states {
 		if state != check.Cordoned || workload {
 			r.Describe(fmt.Sprintf("the node is %s, otherwise %s", state, r.Status), r.Reason)
 			r.Status = health.Unknown
-			return r
+			return r, true
 		}
 	}
-	return r
+	return r, true
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/go-kit/log"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -184,6 +185,31 @@ func TestStates(t *testing.T) {
 		}
 		advance(60 * time.Second)
 		wantResults(t, s, "disk/a critical: a is broken", "pods/a critical: a is broken")
+	})
+}
+
+func TestDeletedNodeShowsOnlyItsDeletion(t *testing.T) {
+	withSchedule(t, Config{}, func(t *testing.T, s *Schedule) {
+		kubelet := newJob(t, "kubelet", &fakeCheck{run: func(_ context.Context, n int, r *check.Report) error {
+			if n < 4 {
+				r.State(check.Cordoned)
+				r.State(check.Deleted)
+				r.About("node", "node").Warning("was deleted").Is(fault.Removed)
+			}
+			return nil
+		}})
+		kubelet.Workload = true
+		dns := newJob(t, "dns", &fakeCheck{run: reportStatuses(health.Critical)})
+		smoke := newJob(t, "smoke", &fakeCheck{run: reportStatuses(health.Unknown)})
+		s.SetJobs([]Job{kubelet, dns, smoke})
+
+		advance(22 * time.Second)
+		wantResults(t, s, "kubelet/node warning: node was deleted")
+		if states := s.States(); states[0] != check.Deleted {
+			t.Errorf("other nodes learn of the first of the states %v", states)
+		}
+		advance(60 * time.Second)
+		wantResults(t, s, "dns/a critical: a is broken", "smoke/a unknown: a cannot be asked")
 	})
 }
 

@@ -174,6 +174,8 @@ const (
 	ShuttingDown State = "shutting down"
 	Starting     State = "starting up"
 	Cordoned     State = "cordoned" // for checks with Workload only
+	// Deleted is the state of a machine whose Node was deleted. Its problems are not shown at all, and other nodes do not probe it.
+	Deleted State = "deleted"
 )
 
 // Kubernetes returns a client for the credentials and the server that the options select. All checks that use the same ones

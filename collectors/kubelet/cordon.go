@@ -8,25 +8,31 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
-// cordonWatch notices at once that this node is cordoned. An autoscaler stops a machine seconds after it has
+// cordonWatch notices at once that this node is cordoned or deleted. An autoscaler stops a machine seconds after it has
 // marked the Node, and the other agents have to know by then that its silence is expected.
 type cordonWatch struct {
-	isSeen atomic.Bool // in the last version of the Node that the watch has got
-	close  func()
+	isSeen       atomic.Bool // in the last version of the Node that the watch has got
+	mayBeDeleted atomic.Bool // since the Node was last read
+	close        func()
 }
 
-// watchCordon calls cordoned each time the node becomes cordoned. It watches nothing if cordoned is nil.
-func watchCordon(api *kube.Client, nodeName string, cordoned func()) *cordonWatch {
+// watchCordon calls runNow each time the node becomes cordoned or is deleted. It watches nothing if runNow is nil.
+func watchCordon(api *kube.Client, nodeName string, runNow func()) *cordonWatch {
 	w := &cordonWatch{close: func() {}}
-	if cordoned == nil {
+	if runNow == nil {
 		return w
 	}
-	w.close = api.WatchNode(nodeName, func(node *corev1.Node) {
+	changed := func(node *corev1.Node) {
 		wasSeen := w.isSeen.Swap(isCordoned(node))
 		if isCordoned(node) && !wasSeen {
-			cordoned()
+			runNow()
 		}
-	}).Close
+	}
+	deleted := func() {
+		w.mayBeDeleted.Store(true)
+		runNow()
+	}
+	w.close = api.WatchNode(nodeName, changed, deleted).Close
 	return w
 }
 

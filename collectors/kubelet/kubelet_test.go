@@ -34,6 +34,7 @@ const (
 // fakeServer is the kubelet and the API server in one. It returns 404 for a path without a response.
 type fakeServer struct {
 	url string
+	env *check.Env // of the check that was started last
 
 	mu        sync.Mutex
 	responses map[string]string
@@ -81,6 +82,7 @@ func (f *fakeServer) start(t *testing.T, change func(*settings)) *checktest.Chec
 	env := checktest.Node(t, map[string]string{"/kubeconfig": "{apiVersion: v1, kind: Config, current-context: c, " +
 		"contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: '" + f.url + "'}}]}"})
 	env.Node = "Pi-Master"
+	f.env = env
 	s := Check.Settings().(*settings)
 	s.Timing = check.Every(time.Minute, 40*time.Second)
 	s.HealthURL = check.URL(f.url)
@@ -287,7 +289,7 @@ func TestConditionMetrics(t *testing.T) {
 // TestReads counts the requests for the node object, which is large.
 func TestReads(t *testing.T) {
 	now := time.Now()
-	server := newFakeServer(t, map[string]string{nodePath: toJSON(t, newNode(now))})
+	server := newFakeServer(t, map[string]string{nodePath: toJSON(t, newNode(now)), leasePath: "{}"})
 	checker := server.start(t, func(s *settings) {
 		s.Timing = check.Every(10*time.Second, 8*time.Second)
 		s.NodeInterval = 30 * time.Second
@@ -317,30 +319,6 @@ func TestReads(t *testing.T) {
 	got.Expect("node", health.Unknown, "cannot be read")
 	if !slices.Contains(got.States, check.Cordoned) {
 		t.Errorf("states %v", got.States)
-	}
-}
-
-// An autoscaler may delete the Node before the machine stops.
-func TestAnnouncedRemovalIsExpected(t *testing.T) {
-	now := time.Now()
-	node := newNode(now)
-	node.Spec.Taints = []corev1.Taint{{Key: "karpenter.sh/disrupted"}}
-	server := newFakeServer(t, map[string]string{nodePath: toJSON(t, node)})
-	checker := server.start(t, func(*settings) {})
-	checker.Timeout = time.Minute
-	checker.Now = func() time.Time { return now }
-	checker.Run(t)
-
-	server.mu.Lock()
-	clear(server.responses)
-	server.mu.Unlock()
-	now = now.Add(time.Hour)
-	got := checker.Run(t)
-	got.Expect("node", health.Unknown, "does not exist")
-	got.Expect("lease", health.Unknown, "does not exist")
-	name := health.Fact{Name: health.KubernetesNode, Value: "pi-master"}
-	if !slices.Contains(got.States, check.Cordoned) || !slices.Contains(got.Facts, name) {
-		t.Errorf("states %v, facts %v", got.States, got.Facts)
 	}
 }
 

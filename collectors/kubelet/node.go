@@ -19,6 +19,9 @@ import (
 func (c *checker) checkLease(ctx context.Context, r *check.Report) {
 	subject := r.About("lease", "lease of node "+c.nodeName).Of(fault.LeaseKind)
 	lease, err := c.lease.Read(ctx)
+	if apierrors.IsNotFound(err) { // it is deleted with its Node
+		c.cordon.mayBeDeleted.Store(true)
+	}
 	if err != nil {
 		c.reportUnreadable(subject, err)
 		return
@@ -35,36 +38,44 @@ func (c *checker) judgeLease(subject *check.Subject, lease kube.LeaseState) {
 	}
 }
 
-func (c *checker) checkNode(ctx context.Context, r *check.Report) {
+func (c *checker) nodeSubject(r *check.Report) *check.Subject {
 	const name = "node"
 	r.Fact(health.NodeResult, Check.Name, name)
-	subject := r.About(name, "node "+c.nodeName).Of(fault.LeaseKind)
+	return r.About(name, "node "+c.nodeName).Of(fault.LeaseKind)
+}
+
+func (c *checker) checkNode(ctx context.Context, r *check.Report) {
 	err := c.readNode(ctx, r.Now())
+	c.followDeletion(ctx, err)
 	if !c.readAt.IsZero() { // also while the API server does not respond: a cordoned node stays cordoned
 		c.exportNode(r)
 	}
-	if err != nil {
-		c.reportUnreadable(subject, err)
-		return
+	switch {
+	case c.deletion != nil:
+		c.reportDeletion(r)
+	case err != nil:
+		c.reportUnreadable(c.nodeSubject(r), err)
+	default:
+		c.judgeConditions(c.nodeSubject(r))
 	}
-	c.judgeConditions(subject)
 }
 
 // readNode reads the node object at its own interval, in each run while the node is not ready, and when the
-// watch has seen a cordon.
+// node may have been cordoned or deleted.
 func (c *checker) readNode(ctx context.Context, now time.Time) error {
 	ready := kubestatus.ReadyCondition(&c.node).Status == corev1.ConditionTrue
 	isRecent := now.Sub(c.readAt) <= c.NodeInterval-c.Interval/2
 	missesCordon := c.cordon.isSeen.Load() && !isCordoned(&c.node)
-	if ready && isRecent && !missesCordon {
+	mayBeDeleted := c.cordon.mayBeDeleted.Swap(false)
+	if ready && isRecent && !missesCordon && !mayBeDeleted {
 		return nil
 	}
 	node, err := c.api.Node(ctx, c.nodeName)
 	if err != nil {
+		c.cordon.mayBeDeleted.Store(true) // only a read that succeeds shows that it exists
 		return err
 	}
 	c.node = *node
-	c.isMarkedForRemoval.Store(kube.IsMarkedForRemoval(node))
 	c.readAt = now
 	return nil
 }
@@ -76,7 +87,7 @@ func (c *checker) reportUnreadable(subject *check.Subject, err error) {
 		return
 	}
 	status := health.Critical
-	if !c.nameCertain || c.isMarkedForRemoval.Load() {
+	if !c.nameCertain {
 		status = health.Unknown
 	}
 	subject.Find(status, "does not exist: it was deleted, or has another name in the API, which the setting node_name needs").

@@ -8,6 +8,7 @@ const Lease Name = "lease"
 // The forms of Lease.
 const (
 	Deleted  Form = "deleted"   // a node that has no object in the API
+	Removed  Form = "removed"   // a node whose object its agent has seen being deleted
 	NotReady Form = "not-ready" // the kubelet reports that its node is not ready
 	Evicts   Form = "evicts"    // the node is short of memory, disk space or process IDs
 )
@@ -18,7 +19,7 @@ var LeaseKind = &Kind{
 	Title:     "The node is not ready",
 	Area:      NodeArea,
 	Level:     Cluster,
-	Reasons:   []Form{Deleted},
+	Reasons:   []Form{Deleted, Removed},
 	Uses:      []Use{{Fault: Kubelet}, {Fault: Overlay}, {Fault: Resolver}, {Fault: APIServer, AnyNode: true}},
 	ChangedBy: []Thing{Machine},
 	Logs:      []Log{{Program: distro.Kubelet, Forms: []Form{""}, Topics: []string{"lease", "node status", "register", "certificate"}}},
@@ -27,6 +28,10 @@ var LeaseKind = &Kind{
 		{On: FaultyNode, Text: "See what the kubelet logs", Command: "{log kubelet}"},
 	},
 	Forms: map[Form]Variant{
+		Removed: {Title: "The node was deleted, and its machine still runs", Remote: true, Steps: []Step{
+			{Text: "If {node} was deleted on purpose, switch its machine off"},
+			{On: FaultyNode, Text: "If the node was deleted by mistake, restart the kubelet, which registers it again", Command: "{restart kubelet}"},
+		}},
 		Deleted: {Steps: []Step{
 			{On: Kubectl, Text: "See whether the API lists {node}, perhaps by another name", Command: "kubectl get nodes -o wide"},
 			{On: FaultyNode, Text: "If the node is not listed, restart the kubelet, which registers it again", Command: "{restart kubelet}"},

@@ -33,6 +33,9 @@ const (
 	NodeWithoutAgent  FactName = "node-without-agent"  // by name, for some of them: what Kubernetes says of it
 )
 
+// DeletedInService is true if the Node of this host was deleted while it was not cordoned.
+const DeletedInService FactName = "deleted-in-service"
+
 // The facts that say which result answers a question, by check: its subject. StatusOf reads them. They do not have
 // the answer itself, because that is confirmed and may be ignored like any result, and changes on all nodes at once.
 const (

@@ -58,19 +58,21 @@ func (c *Client) WatchPods(selector string, keep func(*corev1.Pod) *corev1.Pod) 
 	})
 }
 
-// WatchNode calls changed with each version of a Node until Close. Only its name stays in memory.
-func (c *Client) WatchNode(name string, changed func(*corev1.Node)) *Watch[*corev1.Node] {
+// WatchNode calls changed with each version of a Node, and deleted when it is gone, until Close. Only its name stays in memory.
+func (c *Client) WatchNode(name string, changed func(*corev1.Node), deleted func()) *Watch[*corev1.Node] {
 	keep := func(node *corev1.Node) *corev1.Node {
 		changed(node)
 		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node.Name}}
 	}
-	return startWatch(c, keep, query{
+	w := startWatch(c, keep, query{
 		resource:    "nodes",
 		selector:    "metadata.name=" + name, // a kubelet may watch no other Node
 		emptyObject: &corev1.Node{},
 		emptyList:   &corev1.NodeList{},
 		errTooLarge: errNodeTooLarge,
 	})
+	_, _ = w.informer.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(any) { deleted() }}) // it fails only after Close
+	return w
 }
 
 func startWatch[T runtime.Object](c *Client, keep func(T) T, q query) *Watch[T] {
