@@ -132,7 +132,7 @@ func isUnusual(before records, last record) bool {
 	if last.isPlain {
 		return !slices.ContainsFunc(before, func(r record) bool { return r.run != "" && r.run == last.run && r.text == last.text })
 	}
-	if last.isAboutPod || last.isFailedRequest() {
+	if last.pod != "" || last.isFailedRequest() {
 		return false
 	}
 	pattern := last.pattern()
@@ -269,7 +269,7 @@ func (q *question) repetitions(log records) (all []*repetition) {
 // concerns reports whether a record is on the topic. Without one, the trouble of a single pod explains no component.
 func (q *question) concerns(r record) bool {
 	if len(q.topics) == 0 {
-		return !r.isAboutPod
+		return r.pod == ""
 	}
 	text := strings.ToLower(r.text)
 	return slices.ContainsFunc(q.topics, func(topic string) bool { return strings.Contains(text, topic) })

@@ -38,10 +38,10 @@ type record struct {
 	text  string // message and error, without time, level and caller
 	time  time.Time
 	run   string // identifies one start of the program, if the log tells them apart
+	pod   string // that it is about, if it has such a field
 
-	isPlain    bool // it has no level: programs print like this when they give up
-	isAboutPod bool
-	lacksZone  bool // its time has neither year nor time zone
+	isPlain   bool // it has no level: programs print like this when they give up
+	lacksZone bool // its time has neither year nor time zone
 }
 
 // maxLine is the length in bytes above which a line is skipped. A part of it could not be masked reliably.
@@ -152,7 +152,7 @@ func logfmtFields(line string) fields {
 const exitMessage = "command failed"
 
 func (f fields) record() record {
-	r := record{level: levelNamed(cmp.Or(f["level"], f["severity"])), isAboutPod: f["pod"] != ""}
+	r := record{level: levelNamed(cmp.Or(f["level"], f["severity"])), pod: f["pod"]}
 	r.time, _ = time.Parse(time.RFC3339, cmp.Or(f["time"], f["ts"]))
 	message := cmp.Or(f["msg"], f["message"])
 	if message == exitMessage {
