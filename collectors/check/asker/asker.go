@@ -1,5 +1,6 @@
 // Package asker chooses the one agent that asks the API server about the whole cluster. Agents that have
 // the rights for a job announce that as a fact, and a hash of their names selects one of those that are up.
+// A Queue lets a few agents at a time ask about their own nodes.
 package asker
 
 import (
