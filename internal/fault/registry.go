@@ -3,6 +3,11 @@ package fault
 // Registry is an image registry that fails, whatever image is requested.
 const Registry Name = "registry"
 
+// DeadProxy is the form of Registry in which the HTTP proxy of the container runtime fails.
+const DeadProxy Form = "proxy"
+
+var retryPulls = Step{On: Kubectl, Text: "Pods try again within 5 minutes. Delete those that cannot wait", Command: listWaitingPods.Command}
+
 // RegistryKind declares Registry.
 var RegistryKind = &Kind{
 	Name:        Registry,
@@ -16,6 +21,13 @@ var RegistryKind = &Kind{
 	Steps: []Step{
 		{On: FaultyNode, Text: "See whether the registry answers. The status 401 is normal without credentials", Command: "curl -m 10 -sSI https://{subject}/v2/"},
 		{Text: "If the registry does not answer, repair it, or the proxy or firewall in front of it. Otherwise check its pull limit, the credentials, and the mirrors of the runtime"},
-		{On: Kubectl, Text: "Pods try again within 5 minutes. Delete those that cannot wait", Command: listWaitingPods.Command},
+		retryPulls,
+	},
+	Forms: map[Form]Variant{
+		DeadProxy: {Title: "The proxy of the container runtime fails", Steps: []Step{
+			{Text: "If the address of the proxy is right, repair the proxy or the network to it"},
+			{Text: "If the address or the password is wrong, correct HTTP_PROXY and HTTPS_PROXY of the container runtime on {node}. It reads them when it starts"},
+			retryPulls,
+		}},
 	},
 }

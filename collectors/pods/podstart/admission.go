@@ -1,6 +1,7 @@
 package podstart
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 const (
@@ -36,16 +38,35 @@ func judgeIgnored(node *check.Subject, ignored group, all []*corev1.Pod) {
 	node.Critical("are ignored by the kubelet: it has reported no status of %v", ignored).Is(fault.PodsIgnored)
 }
 
-// judgeRefused reports a kubelet that refuses several applications, or fails while it admits one. A single application
-// may bypass the scheduler, or ask for something that is forbidden.
-func judgeRefused(node *check.Subject, pods group, all []*corev1.Pod) {
-	if len(pods) < minRefusals || lastAdmission(all).After(pods[0].since) {
+// judgeRefused reports a kubelet that refuses pods of several namespaces for the same reason, or fails while it admits
+// one. An application may bypass the scheduler, or ask for something that is forbidden.
+func judgeRefused(node *check.Subject, all group, pods []*corev1.Pod) {
+	if len(all) == 0 || lastAdmission(pods).After(all[0].since) {
 		return
 	}
-	kubeletFails := slices.ContainsFunc(pods, func(p *waitingPod) bool { return p.Status.Reason == "UnexpectedAdmissionError" })
-	if kubeletFails || pods.count(workloadOf) > 1 {
-		pods.attribute(fault.PodStart)
-		status := &pods[0].Status
-		node.Critical("are refused by the kubelet: %s (%v)", Quote(status.Reason+", "+status.Message), pods).Is(fault.PodsRefused)
+	byReason := map[string]group{}
+	for _, p := range all {
+		byReason[p.Status.Reason] = append(byReason[p.Status.Reason], p)
 	}
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		alike := byReason[reason]
+		if status := refusalStatus(reason, alike); status != health.OK {
+			alike.attribute(fault.PodStart)
+			node.Find(status, "are refused by the kubelet: %s (%v)", Quote(reason+", "+alike[0].Status.Message), alike).Is(fault.PodsRefused)
+		}
+	}
+}
+
+func refusalStatus(reason string, pods group) health.Status {
+	switch {
+	case len(pods) < minRefusals:
+		return health.OK
+	case pods.count(namespaceOf) > 1:
+		return health.Critical
+	case reason != "UnexpectedAdmissionError":
+		return health.OK
+	case slices.ContainsFunc(pods, func(p *waitingPod) bool { return !ownAdmissionError.MatchString(p.Status.Message) }):
+		return health.Critical
+	}
+	return health.Warning // the pods ask for too much, or the kubelet has lost count
 }

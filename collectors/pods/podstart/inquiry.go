@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 const (
@@ -21,39 +19,37 @@ const (
 	maxInquiryPause = 5 * time.Minute
 )
 
-// The reasons of events.
-const (
-	sandboxFailed   = "FailedCreatePodSandBox"
-	cgroupFailed    = "FailedCreatePodContainer"
-	networkNotReady = "NetworkNotReady"
-	mountFailed     = "FailedMount"
-	attachFailed    = "FailedAttachVolume"
-	mapFailed       = "FailedMapVolume"
-	attached        = "SuccessfulAttachVolume"
-	pulling         = "Pulling"
-)
-
-// event is the last thing that happened to a pod. Only a failure has a message.
-type event struct{ reason, message string }
-
-func (e event) isVolumeFailure() bool {
-	return e.reason == mountFailed || e.reason == attachFailed || e.reason == mapFailed
-}
-
-// inquiry is what the API server has said about a waiting pod.
+// inquiry is what the API server and the log of the kubelet have said about a waiting pod.
 type inquiry struct {
 	event        event
+	eventsRead   bool
 	eventsDenied bool // as they are to a kubelet without a service account
 	volumes      []volume
-	next         time.Time
+	next         time.Time // when its volumes and the log are read again
+	nextEvents   time.Time // when it asks for a turn to read its events again
 }
 
-// inquire asks about the pods that are due. An error means that the API server does not work.
-func (t *Tracker) inquire(ctx context.Context, now time.Time, pods group) error {
+func (p *waitingPod) lacksReason() bool {
+	lacksPullError := p.stage == pullFailed && p.pullError == ""
+	return lacksPullError || p.stage == creating || p.stage == noStatus
+}
+
+func (p *waitingPod) needsEvents(now time.Time) bool {
+	mayHaveEvents := p.stage != noStatus && !p.eventsDenied
+	return p.lacksReason() && mayHaveEvents && !now.Before(p.nextEvents)
+}
+
+func (p *waitingPod) nextInquiry(now time.Time) time.Time {
+	return now.Add(min(max(now.Sub(p.since)/4, minInquiryPause), maxInquiryPause))
+}
+
+// inquire asks about a few of the pods that are due. An error means that the API server does not work.
+func (t *Tracker) inquire(ctx context.Context, now time.Time, pods group, mayReadEvents bool) error {
 	due := pods.filter(func(p *waitingPod) bool {
-		lacksPullError := p.stage == pullFailed && p.pullError == ""
-		lacksReason := lacksPullError || p.stage == creating || p.stage == noStatus
-		return lacksReason && !now.Before(p.next)
+		if mayReadEvents {
+			return p.needsEvents(now)
+		}
+		return p.lacksReason() && !now.Before(p.next)
 	})
 	if len(due) == 0 {
 		return nil
@@ -66,14 +62,38 @@ func (t *Tracker) inquire(ctx context.Context, now time.Time, pods group) error 
 		return err
 	}
 	t.node = *cmp.Or(node, &corev1.Node{})
-	slices.SortStableFunc(due, func(a, b *waitingPod) int { return a.next.Compare(b.next) })
-	for _, p := range due[:min(len(due), maxInquiries)] {
-		// If the details cannot be read now, the pod is judged by what is known, and stays due.
-		if t.readEvents(ctx, p) == nil && t.readVolumes(ctx, p) == nil {
-			p.next = now.Add(min(max(now.Sub(p.since)/4, minInquiryPause), maxInquiryPause))
+	due = due.sample()
+	for _, p := range due {
+		// If the volumes cannot be read now, the pod is judged by what is known, and stays due.
+		if t.readVolumes(ctx, p) == nil {
+			p.next = p.nextInquiry(now)
 		}
 	}
+	var answered group
+	if mayReadEvents {
+		answered = t.readEvents(ctx, now, due)
+	}
+	t.readLog(ctx, inStage(pods, creating).filter(func(p *waitingPod) bool { return !slices.Contains(answered, p) }))
 	return nil
+}
+
+// sample chooses the pods to ask about. The replicas of one application do not keep the others waiting.
+func (g group) sample() group {
+	slices.SortStableFunc(g, func(a, b *waitingPod) int { return a.next.Compare(b.next) })
+	g.alternate(applicationOf)
+	g.alternate(namespaceOf)
+	return g[:min(len(g), maxInquiries)]
+}
+
+// alternate sorts the first pod with each value before the second pod with any.
+func (g group) alternate(valueOf func(*corev1.Pod) string) {
+	seen := map[string]int{}
+	position := map[*waitingPod]int{}
+	for _, p := range g {
+		position[p] = seen[valueOf(p.Pod)]
+		seen[valueOf(p.Pod)]++
+	}
+	slices.SortStableFunc(g, func(a, b *waitingPod) int { return position[a] - position[b] })
 }
 
 // isFailure is false if an object is only missing or forbidden.
@@ -88,38 +108,4 @@ func (t *Tracker) get(ctx context.Context, path string, into any) (found bool, e
 		return false, err
 	}
 	return err == nil, nil
-}
-
-func (t *Tracker) readEvents(ctx context.Context, p *waitingPod) error {
-	if p.eventsDenied || p.stage == noStatus {
-		return nil
-	}
-	events, err := t.API.EventsOf(ctx, p.Namespace, LocalUID(p.Pod))
-	if isFailure(err) {
-		return err
-	}
-	p.eventsDenied = err != nil
-	for i := range events {
-		p.recordEvent(&events[i])
-	}
-	return nil
-}
-
-func (p *waitingPod) recordEvent(e *corev1.Event) {
-	if p.stage == pullFailed {
-		if strings.HasPrefix(e.Message, "Failed to pull image") {
-			p.pullError = e.Message
-		}
-		return
-	}
-	// The general timeout would hide the error of the driver.
-	if kube.LastSeen(e).Before(p.since) || generalMountError.MatchString(e.Message) {
-		return
-	}
-	switch e.Reason {
-	case pulling, attached:
-		p.event = event{reason: e.Reason}
-	case sandboxFailed, cgroupFailed, networkNotReady, mountFailed, attachFailed, mapFailed:
-		p.event = event{e.Reason, e.Message}
-	}
 }

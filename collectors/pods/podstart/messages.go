@@ -15,13 +15,16 @@ var (
 	networkError   = regexp.MustCompile(`(?i)set ?up network|pod network|\bcni\b`)
 	noAddressError = regexp.MustCompile(`(?i)no (more )?(free |available )?(ips?|addresses)\b|range is full|failed to assign an ip|assigned 0 out of`)
 
-	registryError = regexp.MustCompile(`(?i)too ?many ?requests|internal server error|bad gateway|service unavailable|gateway time-?out|certificate has expired`)
-	loginError    = regexp.MustCompile(`(?i)unauthorized|403 forbidden|no basic auth credentials`)
+	// podSettingError matches what a port or a limit of the pod can cause on a healthy node.
+	podSettingError = regexp.MustCompile(`(?i)host ?port|cpu\.(max|cfs_quota_us)|memory limit too low`)
 
+	tokenVolumeError      = regexp.MustCompile(`volume "kube-api-access-|failed to fetch token`)
 	noServiceAccountError = regexp.MustCompile(`serviceaccounts? "[^"]*" (not found|is forbidden: .*being terminated)`)
 	ownVolumeError        = regexp.MustCompile(`(?i)(secrets?|configmaps?|secretproviderclass\S*) "[^"]*" not found|non-existent (secret|config) key|hostPath type check|Multi-Attach`)
 	noDriverError         = regexp.MustCompile(`driver name (\S+) not found`)
 	generalMountError     = regexp.MustCompile(`^Unable to attach or mount volumes`)
+
+	ownAdmissionError = regexp.MustCompile(`requested number of devices unavailable|not enough cpus available`)
 
 	// noise takes the room of the reason. The ID of a sandbox also differs in each attempt.
 	noise = regexp.MustCompile(`\(combined from similar events\): |Failed to create pod sandbox: | "[0-9a-f]{64}"`)

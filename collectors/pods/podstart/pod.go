@@ -109,12 +109,19 @@ func ClaimName(pod *corev1.Pod, volume *corev1.Volume) string {
 	return ""
 }
 
-// workloadOf is the same for the replicas of an application.
-func workloadOf(pod *corev1.Pod) string {
-	if owner := metav1.GetControllerOfNoCopy(pod); owner != nil {
-		return pod.Namespace + "/" + owner.Name
+// applicationOf is the same for all pods of an application, also of its earlier revisions and runs.
+func applicationOf(pod *corev1.Pod) string {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	if owner == nil {
+		return pod.Namespace + "/" + pod.Name
 	}
-	return pod.Namespace
+	name := owner.Name
+	// Deployments and CronJobs add a hash or a time to their names.
+	hasSuffix := owner.Kind == "ReplicaSet" || owner.Kind == "Job"
+	if end := strings.LastIndex(name, "-"); hasSuffix && end > 0 {
+		name = name[:end]
+	}
+	return pod.Namespace + "/" + name
 }
 
 // mayLackOwnVolume reports whether a pod needs something that its owner may have forgotten, such as a Secret.
@@ -124,17 +131,30 @@ func mayLackOwnVolume(pod *corev1.Pod) bool {
 	})
 }
 
-// networkAnnotations ask a network plugin for particular networks or addresses.
-var networkAnnotations = addon.Collect(func(a *addon.Addon) []string { return a.Annotations })
+// networkAnnotations ask a network plugin for particular networks, addresses or bandwidths.
+var networkAnnotations = append(addon.Collect(func(a *addon.Addon) []string { return a.Annotations }),
+	"kubernetes.io/ingress-bandwidth", "kubernetes.io/egress-bandwidth")
 
 // minSandboxMemory is the memory limit, in bytes, below which runc itself may be killed.
 const minSandboxMemory = 16 << 20
 
-// hasSpecialSandbox reports whether a mistake in the pod can make its sandbox fail on a healthy node.
-func hasSpecialSandbox(pod *corev1.Pod) bool {
+// peculiarity is something about a pod that can make its sandbox fail on a healthy node.
+type peculiarity int
+
+const (
+	ordinary peculiarity = iota
+	ownNetwork
+	ownRuntime
+	ownDevices
+	ownLimits // or ports of the host
+	ownKernelOptions
+	lacksCertificate // of the CA, which a quota may keep out of a namespace
+)
+
+func peculiarityOf(pod *corev1.Pod) peculiarity {
 	for key := range pod.Annotations {
 		if slices.ContainsFunc(networkAnnotations, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
-			return true
+			return ownNetwork
 		}
 	}
 	spec := &pod.Spec
@@ -143,7 +163,17 @@ func hasSpecialSandbox(pod *corev1.Pod) bool {
 	hasTinyLimit := memory > 0 && memory < minSandboxMemory
 	hasGroupWithoutUser := security.RunAsGroup != nil && security.RunAsUser == nil
 	hasKernelOptions := len(security.Sysctls) > 0 || security.SELinuxOptions != nil || spec.HostUsers != nil || spec.SetHostnameAsFQDN != nil
-	return hasTinyLimit || hasGroupWithoutUser || hasKernelOptions || spec.RuntimeClassName != nil || len(spec.ResourceClaims) > 0
+	switch {
+	case spec.RuntimeClassName != nil:
+		return ownRuntime
+	case len(spec.ResourceClaims) > 0:
+		return ownDevices
+	case hasTinyLimit:
+		return ownLimits
+	case hasGroupWithoutUser, hasKernelOptions:
+		return ownKernelOptions
+	}
+	return ordinary
 }
 
 // Keep copies what a Tracker needs from a pod to its trimmed copy. That is little unless the pod waits.

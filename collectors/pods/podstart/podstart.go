@@ -5,7 +5,6 @@ package podstart
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,9 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
+	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
@@ -48,11 +49,15 @@ type Tracker struct {
 	API       API
 	Sandboxes func(context.Context, nodefiles.Files) (map[string]time.Time, error) // see containers.ReadySandboxes
 	Index     *nodepods.Index                                                      // told when the runtime should be tested
+	Log       func(context.Context, nodefiles.Files) []lasterror.PodError          // see lasterror.OfPods; nil if no logs are read
+	Events    asker.Queue                                                          // for EventsJob
 
 	waiting    map[types.UID]*waitingPod
-	stalled    []types.UID // the pods for which the runtime was last tested
-	node       corev1.Node // as last read; empty if the agent has no permission to read it
-	lastOutage time.Time   // when the API server last failed to answer
+	stalled    []types.UID     // the pods for which the runtime was last tested
+	node       corev1.Node     // as last read; empty if the agent has no permission to read it
+	lastOutage time.Time       // when the API server last failed to answer
+	hasWorked  map[string]bool // by registry
+	last       []*waitingPod   // those that were last judged
 }
 
 // waitingPod is a pod that has not started, with what is known about the reason.
@@ -64,8 +69,11 @@ type waitingPod struct {
 	hasSandbox     bool // the runtime says so
 	reachedRuntime bool // the kubelet has mounted its volumes, and has asked for a sandbox
 	pullError      string
+	pull           pullFailure   // what pullError says
+	mount          *mountFailure // nil unless it waits for a storage system
 	inquiry
-	cause fault.Name // of the finding that includes it; empty if there is none
+	cause  fault.Name // of the finding that includes it; empty if there is none
+	outage string     // the subject of that finding, if it is a registry or a storage system
 }
 
 // Judge reports what keeps pods from starting, and returns the number of such pods by fault.
@@ -74,20 +82,21 @@ func (t *Tracker) Judge(ctx context.Context, r *check.Report, pods []*corev1.Pod
 	// Only what blames this fault follows from it: pods that run already are not affected.
 	node := r.About(Subject, "new pods on node "+t.Node).Of(fault.PodStartKind).Breaks(fault.Smoke)
 	blocked := map[fault.Name]int{fault.PodStart: 0, fault.Registry: 0, fault.PodStorage: 0}
+	t.rememberRegistries(pods)
 	waiting := t.update(now, pods)
 	runtime := t.askRuntime(ctx, pods, waiting)
 	waiting = slices.DeleteFunc(waiting, func(p *waitingPod) bool { return p.hasSandbox || !t.isDue(now, p) })
 	t.requestRuntimeTest(waiting, runtime)
+	mayReadEvents := t.Events.Turn(r, slices.ContainsFunc(waiting, func(p *waitingPod) bool { return p.needsEvents(now) }))
 	if len(waiting) == 0 || t.hasJustBooted() {
+		t.last = nil
 		return blocked
 	}
-	if now.After(t.lastOutage) && t.inquire(ctx, now, waiting) != nil {
+	if now.After(t.lastOutage) && t.inquire(ctx, now, waiting, mayReadEvents) != nil {
 		t.RecordOutage(now)
 	}
 	if now.Sub(t.lastOutage) < catchUpTime {
-		if slices.ContainsFunc(waiting, (*waitingPod).mayWaitForNode) {
-			node.Unknown("cannot be judged: the API server does not answer, or has just returned").Blames(fault.APIServer)
-		}
+		t.suspend(r, node, waiting)
 		return nil
 	}
 	if t.hasJustBecomeReady(now) {
@@ -96,14 +105,33 @@ func (t *Tracker) Judge(ctx context.Context, r *check.Report, pods []*corev1.Pod
 	judgeIgnored(node, inStage(waiting, noStatus), pods)
 	judgeRefused(node, inStage(waiting, refused), pods)
 	t.judgeSandboxes(now, node, inStage(waiting, creating), runtime)
-	judgePulls(r, node, inStage(waiting, pullFailed), pods)
+	judgeImageStore(node, inStage(waiting, pullFailed))
+	t.judgeRegistries(r, inStage(waiting, pullFailed))
 	judgeStorage(r, inStage(waiting, creating))
+	t.last = waiting
 	for _, p := range waiting {
 		if p.cause != "" {
 			blocked[p.cause]++
 		}
 	}
 	return blocked
+}
+
+// suspend is the answer while the state of the pods may be outdated. That is no recovery.
+func (t *Tracker) suspend(r *check.Report, node *check.Subject, waiting group) {
+	isUnknown := slices.ContainsFunc(waiting, (*waitingPod).mayWaitForNode)
+	for _, p := range t.last {
+		switch {
+		case t.waiting[p.UID] == nil: // it has started
+		case p.outage != "":
+			r.Unchanged(p.outage)
+		case p.cause != "":
+			isUnknown = true
+		}
+	}
+	if isUnknown {
+		node.Unknown("cannot be judged: the API server does not answer, or has just returned").Blames(fault.APIServer)
+	}
 }
 
 // RecordOutage records that the API server does not answer. Pods are not judged until the kubelet has caught up.
@@ -160,42 +188,4 @@ func (p *waitingPod) mayWaitForNode() bool {
 func (t *Tracker) hasJustBecomeReady(now time.Time) bool {
 	ready := kubestatus.ReadyCondition(&t.node)
 	return ready.Status == corev1.ConditionTrue && now.Sub(ready.LastTransitionTime.Time) < t.Patience
-}
-
-// group is pods that wait for the same thing, the newest first.
-type group []*waitingPod
-
-func inStage(pods group, s stage) group {
-	return pods.filter(func(p *waitingPod) bool { return p.stage == s })
-}
-
-func (g group) filter(keep func(*waitingPod) bool) group {
-	return slices.DeleteFunc(slices.Clone(g), func(p *waitingPod) bool { return !keep(p) })
-}
-
-// count returns how many different values the pods have.
-func (g group) count(valueOf func(*corev1.Pod) string) int {
-	values := map[string]bool{}
-	for _, p := range g {
-		values[valueOf(p.Pod)] = true
-	}
-	return len(values)
-}
-
-func namespaceOf(pod *corev1.Pod) string { return pod.Namespace }
-
-// attribute records the fault for which the pods wait.
-func (g group) attribute(cause fault.Name) {
-	for _, p := range g {
-		p.cause = cause
-	}
-}
-
-// String names the oldest pod, so that the text changes rarely.
-func (g group) String() string {
-	oldest := g[len(g)-1]
-	if len(g) == 1 {
-		return fmt.Sprintf("pod %s/%s", oldest.Namespace, oldest.Name)
-	}
-	return fmt.Sprintf("%d pods, such as %s/%s", len(g), oldest.Namespace, oldest.Name)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,9 +18,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/collectors/check/asker"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
+	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 	"github.com/grapevine-mesh/grapevine/test/try"
@@ -28,19 +31,24 @@ import (
 // scene is a node with its pods, and the answers of its runtime and API server.
 type scene struct {
 	Tracker
-	t          *testing.T
-	now        time.Time
-	pods       []*corev1.Pod
-	sandboxes  map[string]time.Time
-	objects    map[string]string // by a part of their path; all others are forbidden
-	runtimeErr error
-	apiErr     error
-	requests   int
+	t             testing.TB
+	now           time.Time
+	pods          []*corev1.Pod
+	sandboxes     map[string]time.Time
+	objects       map[string]string // by a part of their path; all others are forbidden
+	runtimeErr    error
+	apiErr        error
+	requests      int
+	eventRequests int
 }
 
-func newScene(t *testing.T) *scene {
+func newScene(t testing.TB) *scene {
+	root := t.TempDir()
+	files := nodefiles.Files{Root: root, Proc: filepath.Join(root, "proc"), Sys: filepath.Join(root, "sys")}
 	s := &scene{t: t, now: time.Now().Truncate(time.Second), sandboxes: map[string]time.Time{}, objects: map[string]string{}}
-	s.Tracker = Tracker{Node: "n1", Patience: 25 * time.Second, Files: checktest.Node(t, nil).Files, API: s, Index: &nodepods.Index{}}
+	s.Tracker = Tracker{Node: "n1", Patience: 25 * time.Second, Files: files, API: s, Index: &nodepods.Index{}}
+	s.Log = lasterror.OfPods
+	s.Events = asker.Queue{Env: checktest.Env(), Job: EventsJob}
 	s.Sandboxes = func(context.Context, nodefiles.Files) (map[string]time.Time, error) {
 		s.requests++
 		return s.sandboxes, s.runtimeErr
@@ -54,6 +62,7 @@ func (s *scene) Node(ctx context.Context, name string) (node *corev1.Node, err e
 }
 
 func (s *scene) EventsOf(ctx context.Context, _, uid string) ([]corev1.Event, error) {
+	s.eventRequests++
 	var list corev1.EventList
 	err := s.Get(ctx, "/events?"+uid, &list)
 	return list.Items, err
@@ -144,31 +153,69 @@ func (s *scene) event(reason, message string) {
 	s.objects["/events?"] = fmt.Sprintf(`{"items": [{"reason": %q, "message": %q, "lastTimestamp": %q}]}`, reason, message, s.now.Format(time.RFC3339))
 }
 
-// expect judges the trimmed pods. want is the beginning of the problems, or empty if there must be none.
-func (s *scene) expect(want string) string {
-	s.t.Helper()
+func own(pod *corev1.Pod, kind, name string) {
+	pod.OwnerReferences = []metav1.OwnerReference{{Kind: kind, Name: name, Controller: new(true)}}
+}
+
+// judge runs the check once, with trimmed pods.
+func (s *scene) judge() check.Content {
 	var pods []*corev1.Pod
 	for _, pod := range s.pods {
 		trimmed := &corev1.Pod{ObjectMeta: pod.ObjectMeta}
 		Keep(trimmed, pod)
 		pods = append(pods, trimmed)
 	}
-	run := checktest.Of(func(ctx context.Context, r *check.Report) error {
-		s.Judge(ctx, r, pods)
-		return nil
-	}, time.Minute)
-	run.Now = func() time.Time { return s.now }
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	defer cancel()
+	r := check.NewReport(func() time.Time { return s.now })
+	s.Judge(ctx, r, pods)
+	return r.Close(true)
+}
+
+// expect runs the check. want is the beginning of its only problem, or empty if there must be none.
+func (s *scene) expect(want string) string {
+	s.t.Helper()
 	var problems []string
-	for _, v := range run.Run(s.t).Verdicts {
+	for _, v := range s.judge().Verdicts {
 		if v.Status != health.OK {
 			problems = append(problems, fmt.Sprintf("%v %s/%s: %s", v.Status, v.Fault, v.Form, v.Reason))
 		}
 	}
 	got := strings.Join(problems, "\n")
-	if !strings.HasPrefix(got, want) || (got == "") != (want == "") {
+	if !strings.HasPrefix(got, want) || (got == "") != (want == "") || len(problems) > 1 {
 		s.t.Errorf("got %q, want %q", got, want)
 	}
 	return got
+}
+
+// cases are scenes by name, with what expect wants of them.
+type cases map[string]struct {
+	want    string
+	arrange func(*scene)
+}
+
+func (all cases) run(t *testing.T) {
+	for name, c := range all {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			c.arrange(s)
+			s.expect(c.want)
+		})
+	}
+}
+
+func TestOutageOfAPIServerIsNoRecovery(t *testing.T) {
+	s := newScene(t)
+	s.addPull("r.example/a", "503 Service Unavailable")
+	s.addRefused("UnexpectedAdmissionError")
+	s.judge()
+	s.RecordOutage(s.now)
+	s.expect("unknown pod-start")
+	if got := s.judge().Unchanged; !slices.Equal(got, []string{"r.example"}) {
+		t.Errorf("the verdicts on %q stand", got)
+	}
+	s.pods = s.pods[:1]
+	s.expect("")
 }
 
 func TestOutageOfAPIServer(t *testing.T) {

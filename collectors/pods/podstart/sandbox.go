@@ -17,11 +17,13 @@ const longestPull = 30 * time.Minute
 // judgeSandboxes reports pods that get no sandbox for a reason other than their own volumes. It uses the best
 // evidence that there is: an event, the reserved addresses, the runtime's list of sandboxes, or only the time.
 func (t *Tracker) judgeSandboxes(now time.Time, node *check.Subject, pods group, runtime runtimeState) {
-	pods = pods.filter(func(p *waitingPod) bool { return p.lacksSandbox(runtime) })
-	ordinary := pods.filter(func(p *waitingPod) bool { return !hasSpecialSandbox(p.Pod) })
-	if len(ordinary) > 0 || pods.count(namespaceOf) < 2 {
-		pods = ordinary
-	}
+	unexplained := pods.unexplained()
+	pods = pods.filter(func(p *waitingPod) bool {
+		// Until it is asked about, a pod that has not got as far as the runtime is like the other replicas.
+		speaksForItself := p.reachedRuntime || p.isExplained() || slices.Contains(unexplained, p)
+		return speaksForItself && p.lacksSandbox(runtime)
+	})
+	pods = pods.withoutOwnFaults()
 	if len(pods) == 0 {
 		return
 	}
@@ -34,8 +36,13 @@ func (t *Tracker) judgeSandboxes(now time.Time, node *check.Subject, pods group,
 		reportSandbox(node, fault.NoPodAddresses, full, pods).RulesOut(fault.APIServer)
 		return
 	}
+	hasAskedRuntime := slices.ContainsFunc(pods, func(p *waitingPod) bool { return p.reachedRuntime })
+	// Pods that wait for their tokens may share a service account that was deleted. Their events would say so.
+	mayShareMistake := pods.count(namespaceOf) == 1 && len(pods.filter((*waitingPod).isExplained)) < 2
 	switch {
-	case len(pods) == 1 && !pods[0].reachedRuntime: // it may wait for its own token
+	case !hasAskedRuntime && len(pods) == 1:
+	case !hasAskedRuntime && mayShareMistake && runtime.err == nil:
+		node.Unknown("wait for an unknown reason: %s (%v)", noEvidence, pods)
 	case runtime.err == nil:
 		reportSandbox(node, fault.NoSandbox, "the kubelet, the container runtime or the network plugin does not set it up", pods)
 	case len(pods) > 1 && now.Sub(pods[len(pods)-1].since) > longestPull:
@@ -60,8 +67,38 @@ func (p *waitingPod) lacksSandbox(runtime runtimeState) bool {
 		if noServiceAccountError.MatchString(p.event.message) {
 			return false
 		}
+		if tokenVolumeError.MatchString(p.event.message) {
+			return !runtime.hasOvertaken(p)
+		}
+		// Other volumes may be written wrongly in the pod.
+		if !diskError.MatchString(p.event.message) {
+			return false
+		}
 	}
 	return p.mayWaitForNode() && !runtime.hasOvertaken(p)
+}
+
+// withoutOwnFaults leaves out the pods that may be the reason themselves, unless similar pods of another namespace fail, too.
+func (g group) withoutOwnFaults() group {
+	alike := map[peculiarity]group{}
+	for _, p := range g {
+		kind := p.peculiarity()
+		alike[kind] = append(alike[kind], p)
+	}
+	return g.filter(func(p *waitingPod) bool {
+		kind := p.peculiarity()
+		return kind == ordinary || alike[kind].count(namespaceOf) > 1
+	})
+}
+
+func (p *waitingPod) peculiarity() peculiarity {
+	switch {
+	case ownVolumeError.MatchString(p.event.message):
+		return lacksCertificate
+	case podSettingError.MatchString(p.event.message):
+		return ownLimits
+	}
+	return peculiarityOf(p.Pod)
 }
 
 func reportEvent(node *check.Subject, e event, pods group) {

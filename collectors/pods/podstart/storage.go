@@ -1,8 +1,6 @@
 package podstart
 
 import (
-	"cmp"
-	"context"
 	"slices"
 	"strings"
 	"time"
@@ -12,95 +10,15 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 const (
-	maxVolumes = 4 // of one pod that are looked up
 	// longestMount allows for fsck, and for the six minutes after which a volume is detached from a dead node.
 	longestMount = 10 * time.Minute
-	// unknownStorage stands for the storage of claims that the agent has no permission to read.
-	unknownStorage = "persistent volumes"
+	// usualMount allows for an attachment in a cloud.
+	usualMount = 2 * time.Minute
 )
-
-// volume is one that comes from a storage system.
-type volume struct {
-	name         string // as events have it
-	id           string // the same in all pods that share it
-	storage      string // the driver or server
-	isClaimed    bool   // otherwise the pod itself names the storage, perhaps wrongly
-	unregistered bool   // its CSI driver is not registered on the node
-}
-
-// readVolumes looks up the storage of a pod's volumes. A kubelet may read those of its own pods.
-func (t *Tracker) readVolumes(ctx context.Context, p *waitingPod) error {
-	if p.stage != creating || p.reachedRuntime {
-		return nil
-	}
-	var volumes []volume
-	for i := range p.Spec.Volumes {
-		v, err := t.readVolume(ctx, p.Pod, &p.Spec.Volumes[i])
-		if err != nil {
-			return err
-		}
-		if v.storage != "" {
-			volumes = append(volumes, v)
-		}
-		if len(volumes) == maxVolumes {
-			break
-		}
-	}
-	p.volumes = volumes
-	return nil
-}
-
-func (t *Tracker) readVolume(ctx context.Context, pod *corev1.Pod, source *corev1.Volume) (volume, error) {
-	if claim := ClaimName(pod, source); claim != "" {
-		return t.readClaim(ctx, pod.Namespace, claim)
-	}
-	v := volume{name: source.Name, id: workloadOf(pod)}
-	switch {
-	case source.CSI != nil:
-		v.storage = source.CSI.Driver
-	case source.NFS != nil:
-		v.storage = source.NFS.Server
-	case source.ISCSI != nil:
-		v.storage = source.ISCSI.TargetPortal
-	}
-	return v, nil
-}
-
-func (t *Tracker) readClaim(ctx context.Context, namespace, name string) (volume, error) {
-	v := volume{id: namespace + "/" + name, storage: unknownStorage, isClaimed: true}
-	var claim corev1.PersistentVolumeClaim
-	if found, err := t.get(ctx, "/api/v1/namespaces/"+namespace+"/persistentvolumeclaims/"+name, &claim); !found {
-		return v, err
-	}
-	v.name = claim.Spec.VolumeName
-	if v.name == "" { // not bound
-		return volume{}, nil
-	}
-	var bound corev1.PersistentVolume
-	_, err := t.get(ctx, "/api/v1/persistentvolumes/"+v.name, &bound)
-	switch source := &bound.Spec; {
-	case source.CSI != nil:
-		v.storage = source.CSI.Driver
-		v.unregistered, err = t.lacksDriver(ctx, source.CSI.Driver)
-	case source.NFS != nil:
-		v.storage = source.NFS.Server
-	case source.ISCSI != nil:
-		v.storage = source.ISCSI.TargetPortal
-	default:
-		v.storage = cmp.Or(source.StorageClassName, unknownStorage)
-	}
-	return v, err
-}
-
-func (t *Tracker) lacksDriver(ctx context.Context, name string) (bool, error) {
-	type driver struct{ Name string }
-	var node struct{ Spec struct{ Drivers []driver } }
-	found, err := t.get(ctx, "/apis/storage.k8s.io/v1/csinodes/"+t.Node, &node)
-	return found && !slices.Contains(node.Spec.Drivers, driver{name}), err
-}
 
 // mountFailure is why a pod does not get a volume.
 type mountFailure struct {
@@ -108,9 +26,9 @@ type mountFailure struct {
 	message string // empty if only the time suggests a failure
 }
 
-// findMountFailure returns nil if the pod waits for something else, or for a reason of its own.
-func (p *waitingPod) findMountFailure(now time.Time) *mountFailure {
-	if p.reachedRuntime || ownVolumeError.MatchString(p.event.message) {
+// findMountFailure returns nil if no error shows that the storage of the pod fails.
+func (p *waitingPod) findMountFailure() *mountFailure {
+	if ownVolumeError.MatchString(p.event.message) {
 		return nil
 	}
 	for _, v := range p.volumes {
@@ -126,49 +44,90 @@ func (p *waitingPod) findMountFailure(now time.Time) *mountFailure {
 			return &mountFailure{v, "the driver is not registered on the node"}
 		}
 	}
-	mayLackConfig := slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.Secret != nil || v.ConfigMap != nil })
-	if len(p.volumes) > 0 && p.eventsDenied && !mayLackConfig && now.Sub(p.since) > longestMount {
-		return &mountFailure{volume: p.volumes[0]}
-	}
 	return nil
 }
 
-// showsOutage reports whether the storage itself is missing, whatever the volume is.
+// showsOutage reports whether the storage that a claim names is missing, whatever the volume is.
 func (f *mountFailure) showsOutage() bool {
 	isDown := f.unregistered || connectionError.MatchString(f.message)
-	return f.isClaimed && isDown
+	return f.claim != "" && isDown
 }
 
-// judgeStorage reports each driver or server that is down, or fails for more than one volume.
+// judgeStorage reports each driver or server that is down, or fails for more than one application.
 func judgeStorage(r *check.Report, pods group) {
-	failures := map[*corev1.Pod]*mountFailure{}
-	failing := map[string]group{}
+	pods = pods.filter(func(p *waitingPod) bool { return !p.reachedRuntime })
+	unexplained := pods.unexplained()
+	byStorage := map[string]group{}
 	for _, p := range pods {
-		if f := p.findMountFailure(r.Now()); f != nil {
-			failures[p.Pod] = f
-			name := text.Clip(f.storage, 80)
-			failing[name] = append(failing[name], p)
+		p.mount = p.findMountFailure()
+		isLate := len(p.volumes) > 0 && r.Now().Sub(p.since) > usualMount
+		if p.mount == nil && isLate && slices.Contains(unexplained, p) {
+			p.mount = &mountFailure{volume: p.volumes[0]}
+		}
+		if p.mount != nil {
+			name := text.Clip(p.mount.storage, 80)
+			byStorage[name] = append(byStorage[name], p)
 		}
 	}
-	for name, pods := range failing {
-		isDown := slices.ContainsFunc(pods, func(p *waitingPod) bool { return failures[p.Pod].showsOutage() })
-		volumes := pods.count(func(pod *corev1.Pod) string { return failures[pod].id })
-		if !isDown && volumes < 2 {
-			delete(failing, name)
-		}
+	var outages []outage
+	for name, pods := range byStorage {
+		status, blocked := judgeMounts(r.Now(), pods)
+		outages = append(outages, outage{name, status, blocked})
 	}
-	for _, name := range namesToReport(r, "failing storage systems", failing) {
-		pods := failing[name]
-		pods.attribute(fault.PodStorage)
-		about := "volumes of " + name
-		if name == unknownStorage {
-			about = name
+	for _, o := range worstOutages(r, "failing storage systems", outages) {
+		about := "volumes of " + o.subject
+		if o.subject == unknownStorage {
+			about = o.subject
 		}
-		subject := r.About(name, about).Of(fault.PodStorageKind).Breaks(fault.PodStorage)
-		if message := failures[pods[0].Pod].message; message != "" {
-			subject.Critical("cannot be mounted: %s (%v)", Quote(message), pods).RulesOut(fault.APIServer)
+		subject := r.About(o.subject, about).Of(fault.PodStorageKind).Breaks(fault.PodStorage)
+		if o.status == health.Unknown {
+			subject.Unknown("are not mounted, for an unknown reason: %s (%v)", noEvidence, o.pods)
+			continue
+		}
+		o.attribute(fault.PodStorage)
+		if message := o.pods[0].mount.message; message != "" {
+			subject.Find(o.status, "cannot be mounted: %s (%v)", Quote(message), o.pods).RulesOut(fault.APIServer)
 		} else {
-			subject.Warning("are not mounted after %s: %v", text.Duration(longestMount), pods)
+			subject.Warning("are not mounted after %s: %v", text.Duration(longestMount), o.pods)
 		}
 	}
+}
+
+// judgeMounts returns the status of a storage system, and the pods that show it.
+func judgeMounts(now time.Time, pods group) (health.Status, group) {
+	failed := pods.filter(func(p *waitingPod) bool { return p.mount.message != "" })
+	down := failed.filter(func(p *waitingPod) bool { return p.mount.showsOutage() })
+	isNoTypo := down.countClaims() > 1 || slices.ContainsFunc(down, func(p *waitingPod) bool { return p.mount.isProven })
+	silent := pods.filter(func(p *waitingPod) bool { return p.mount.message == "" })
+	overdue := silent.filter(func(p *waitingPod) bool { return now.Sub(p.since) > longestMount && !mayLackConfig(p.Pod) })
+	switch {
+	case failed.hasIndependentVolumes(), isNoTypo:
+		return health.Critical, failed
+	case len(down) > 0:
+		return health.Warning, down
+	case overdue.hasIndependentVolumes():
+		return health.Warning, overdue
+	case len(silent) > 0:
+		return health.Unknown, silent
+	}
+	return health.OK, nil
+}
+
+// hasIndependentVolumes reports whether one mistake cannot explain that the volumes fail. An application has a claim
+// for each replica if it is a StatefulSet, and applications of a team share what they name in their pods.
+func (g group) hasIndependentVolumes() bool {
+	claimed := g.filter(func(p *waitingPod) bool { return p.mount.claim != "" })
+	return g.count(namespaceOf) > 1 || min(claimed.countClaims(), claimed.count(applicationOf)) > 1
+}
+
+func (g group) countClaims() int {
+	claims := map[string]bool{}
+	for _, p := range g {
+		claims[p.mount.claim] = true
+	}
+	return len(claims)
+}
+
+func mayLackConfig(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Secret != nil || v.ConfigMap != nil })
 }
