@@ -98,7 +98,11 @@ func TestWebhookDoesNotAnswer(t *testing.T) {
 				cluster.ServeHTTP(w, r)
 			}))
 			a := startCheck(t, nodeNamed("a"), kubeconfig, func(s *settings) { s.MaxLatency = time.Minute })
-			v := a.Run(t).Expect(subject, health.Critical, `webhook "policy"`)
+			got := a.Run(t)
+			if !got.RepeatSoon {
+				t.Error("it is not repeated soon")
+			}
+			v := got.Expect(subject, health.Critical, `webhook "policy"`)
 			isSame := len(v.SameAs) == 1 && v.SameAs[0].String() == "admission policy"
 			if v.Findings[0].Form != fault.Webhook || v.Names[fault.WebhookBlank] != "policy" || !isSame {
 				t.Errorf("the findings are %+v", v.Findings)

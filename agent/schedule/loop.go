@@ -97,7 +97,8 @@ func (l *loop) handleStartError(ctx context.Context, err error) time.Duration {
 		return absentRetryInterval
 	}
 	l.schedule.storeOutcome(ctx, l.record, outcome{err: err})
-	return l.job.Configured.Schedule().Interval
+	interval := l.job.Configured.Schedule().Interval
+	return l.schedule.retryDelay(l.record, interval)
 }
 
 // runOnce runs the check and stores the outcome. It returns when the check has, even if that is
@@ -132,6 +133,7 @@ func (l *loop) nextDue(isEarly, isFirst bool) time.Time {
 	case isFirst: // so that nodes that were started together do not run their checks together
 		delay = interval/2 + l.schedule.randomPart(interval/2)
 	}
+	delay = min(delay, l.schedule.retryDelay(l.record, interval))
 	// Checks of one node start together, on whole seconds since the schedule began: each time that the
 	// processor wakes up costs as much as many checks.
 	began := l.schedule.began
