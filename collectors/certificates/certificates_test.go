@@ -199,13 +199,23 @@ func TestFindings(t *testing.T) {
 		"expired, of administrators": {func(n fakeNode) {
 			n.writeKubeconfig("/etc/kubernetes/admin.conf", pki+"ca.crt", pki+"old")
 		}, "/etc/kubernetes/admin.conf", health.Warning, "expired 3 days ago: on "},
+		"of administrators, with another key": {func(n fakeNode) {
+			n.write(pki+"mixed.crt", n.read(api))
+			n.write(pki+"mixed.key", n.read(pki+"old.key"))
+			n.writeKubeconfig("/etc/kubernetes/admin.conf", pki+"ca.crt", pki+"mixed")
+		}, "/etc/kubernetes/admin.conf", health.Warning, "does not match its private key"},
 		"a directory": {func(n fakeNode) { try.Must(n.T, errors.Join(os.Remove(n.root+api), os.Mkdir(n.root+api, 0o700))) }, api, health.Critical, "is not a regular file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := newKubeadmNode(t)
 			c.change(n)
-			n.run(nil).Expect(c.path, c.status, c.words)
+			got := n.run(nil)
+			v := got.Expect(c.path, c.status, c.words)
+			mayBeRenewal := strings.Contains(v.Reason, "private key") || strings.Contains(v.Reason, "cannot be used")
+			if mayBeRenewal && !got.RepeatSoon {
+				t.Error("the file is not read again soon")
+			}
 		})
 	}
 }

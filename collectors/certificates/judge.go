@@ -20,6 +20,12 @@ func (c *checker) judge(r *check.Report, f *file, all []*file) {
 	if broken := fault.BrokenByCertificate(f.path); broken != nil {
 		subject.Breaks(broken...)
 	}
+	if f.forAdmins { // the cluster runs without it, and it may be left from an earlier one
+		subject.Breaks().OnlyWarns()
+	}
+	if f.err != nil || f.wrongKey {
+		r.RepeatSoon() // the run may have met a renewal halfway
+	}
 	if f.err != nil {
 		judgeError(subject, f.err)
 		return

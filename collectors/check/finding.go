@@ -60,15 +60,6 @@ func (f *Finding) Is(form fault.Form) *Finding {
 	return f.set(func() { f.Form = form })
 }
 
-// AtMost lowers the status of the finding, if that is worse.
-func (f *Finding) AtMost(status health.Status) *Finding {
-	return f.set(func() {
-		if f.Status.WorseThan(status) {
-			f.Status = status
-		}
-	})
-}
-
 // Measured adds the value on which the finding is based.
 func (f *Finding) Measured(evidence health.Evidence) *Finding {
 	return f.set(func() { f.Evidence = evidence })

@@ -59,7 +59,11 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 		if problem != nil && count[bad] <= maxListed {
 			badPod.Set(r, 1, pod.Namespace, pod.Name, problem.reason)
 			name := pod.Namespace + "/" + pod.Name
-			finding := problem.addTo(r.About(name, "pod "+name).Breaks(c.brokenBy(pod)...)).AtMost(c.worstStatus(pod))
+			subject := r.About(name, "pod "+name).Breaks(c.brokenBy(pod)...)
+			if !c.isNeeded(pod) {
+				subject.OnlyWarns()
+			}
+			finding := problem.addTo(subject)
 			// A pod that has never run is not the same, but the reason why the component does not answer.
 			if component := fault.ComponentOf(c.programOf(pod)); component != "" && finding.Form != fault.NeverRan {
 				finding.SameAs(component)
@@ -79,14 +83,17 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 
 // neededFirst returns the system pods. Those that the cluster needs come first, so that others do not push them out of the list.
 func (c *checker) neededFirst(pods []*corev1.Pod) []*corev1.Pod {
-	byStatus := map[health.Status][]*corev1.Pod{}
+	var needed, others []*corev1.Pod
 	for _, pod := range pods {
-		if c.isSystemPod(pod) {
-			worst := c.worstStatus(pod)
-			byStatus[worst] = append(byStatus[worst], pod)
+		switch {
+		case !c.isSystemPod(pod):
+		case c.isNeeded(pod):
+			needed = append(needed, pod)
+		default:
+			others = append(others, pod)
 		}
 	}
-	return append(byStatus[health.Critical], byStatus[health.Warning]...)
+	return append(needed, others...)
 }
 
 // judgeStarts reports what keeps the pods of any namespace from starting. If they are not known, judgePods says so.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 var (
@@ -51,12 +50,9 @@ func (c *checker) programOf(pod *corev1.Pod) *addon.Addon {
 	return addon.OfPod(known)
 }
 
-// worstStatus is critical for a system pod that the cluster needs, or that a user has marked with the label.
-func (c *checker) worstStatus(pod *corev1.Pod) health.Status {
-	if c.hasLabel(pod) || fault.BrokenBy(c.programOf(pod)) != fault.Nothing {
-		return health.Critical
-	}
-	return health.Warning
+// isNeeded reports whether the cluster needs a system pod, or a user has said so with the label.
+func (c *checker) isNeeded(pod *corev1.Pod) bool {
+	return c.hasLabel(pod) || fault.BrokenBy(c.programOf(pod)) != fault.Nothing
 }
 
 // brokenBy returns the faults that may follow when a pod does not run. For a program that is not known, the directories
