@@ -131,11 +131,19 @@ func (n *networkFileSystem) problem(limit time.Duration) string {
 	return ""
 }
 
-// judgeNetwork reports the file systems that do not respond: one of each server, first those that the
-// kubelet uses.
+// harmsKubelet reports whether a failure of the file system concerns more than one application. A volume whose directory
+// was deleted on its server, or whose FUSE program has ended, fails at once and holds up nothing else.
+func (n *networkFileSystem) harmsKubelet() bool {
+	isDetached := errors.Is(n.err, syscall.ESTALE) || errors.Is(n.err, syscall.ENOTCONN)
+	isOfOnePod := mounts.IsForPods(n.path) && isDetached
+	return isOfKubelet(n.path) && !isOfOnePod
+}
+
+// judgeNetwork reports the file systems that do not respond: one of each server, first those that harm
+// the kubelet.
 func (c *checker) judgeNetwork(r *check.Report, network []*networkFileSystem, systems []*fileSystem) {
 	slices.SortStableFunc(network, func(a, b *networkFileSystem) int {
-		return cmp.Compare(health.BoolValue(isOfKubelet(b.path)), health.BoolValue(isOfKubelet(a.path)))
+		return cmp.Compare(health.BoolValue(b.harmsKubelet()), health.BoolValue(a.harmsKubelet()))
 	})
 	hanging := hangingPoints(network, systems)
 	reported := make(map[string]bool)
@@ -149,7 +157,7 @@ func (c *checker) judgeNetwork(r *check.Report, network []*networkFileSystem, sy
 		reported[subject] = true
 		status := health.Warning
 		breaks := []fault.Name{fault.Kernel} // which reports tasks that wait for the file system
-		if isOfKubelet(n.path) {
+		if n.harmsKubelet() {
 			status = health.Critical
 			breaks = append(breaks, fault.Kubelet, fault.Pods)
 		}
