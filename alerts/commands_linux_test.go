@@ -20,7 +20,7 @@ import (
 
 // untested are programs that the tests do not install. cmd/grapevine tests the
 // commands of grapevine.
-var untested = []string{"apiclient", "chronyc", "crontab", "grapevine", "k0s", "k3s", "kill", "kops", "microk8s", "podman", "resolvectl", "rke2", "snap", "talosctl"}
+var untested = []string{"apiclient", "chronyc", "crontab", "grapevine", "k0s", "k3s", "kill", "kops", "microk8s", "modprobe", "podman", "resolvectl", "rke2", "snap", "talosctl"}
 
 // bySubcommand are programs with a help for each subcommand, with the number of words that a subcommand
 // may have. They are tested where make test-kubeadm has installed them.

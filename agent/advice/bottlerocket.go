@@ -24,6 +24,13 @@ var bottlerocketProcedures = procedures{
 			Command: `apiclient set --json '{"kernel":{"sysctl":{"net.ipv4.ip_forward":"1"}}}'`,
 		},
 	},
+	{fault.System, fault.BridgeUnfiltered}: {
+		{
+			On:      fault.FaultyNode,
+			Text:    "Let the rules of Services apply to the bridge of the pods, also after a reboot",
+			Command: `modprobe br_netfilter; apiclient set --json '{"kernel":{"sysctl":{"SYSCTL":"1"}}}'`,
+		},
+	},
 	{fault.Any, fault.NoForwarding}: {
 		{On: fault.FaultyNode, Text: "See the settings of the kernel", Command: "apiclient get settings.kernel"},
 		{Text: "Change the setting that the message names to 1 with apiclient set, and in the user data of new nodes"},

@@ -153,7 +153,8 @@ var talosProcedures = procedures{
 	{fault.System, fault.FailedService}: {
 		{On: fault.FaultyNode, Text: "See which services have failed", Command: talosctl + "service"},
 	},
-	{fault.System, fault.Forwarding}: talosForward,
+	{fault.System, fault.Forwarding}:       talosForward,
+	{fault.System, fault.BridgeUnfiltered}: talosForward,
 
 	{fault.Any, fault.NoForwarding}: talosForward,
 	{fault.Split, ""}:               askOtherSide,

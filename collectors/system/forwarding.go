@@ -39,10 +39,16 @@ func (c *checker) forwardsForPods() bool {
 	return err == nil
 }
 
+// podsUseIPv6 reports whether IPv6 is the only or the first family of Services.
+func (c *checker) podsUseIPv6() bool {
+	dns := c.env.Files.Kubelet().ClusterDNS
+	return len(dns) > 0 && strings.Contains(dns[0], ":")
+}
+
 func (c *checker) judgeForwarding(subject *check.Subject) {
 	setting := "net.ipv4.ip_forward"
-	if dns := c.env.Files.Kubelet().ClusterDNS; len(dns) > 0 && strings.Contains(dns[0], ":") {
-		setting = "net.ipv6.conf.all.forwarding" // the pods have no IPv4 addresses
+	if c.podsUseIPv6() {
+		setting = "net.ipv6.conf.all.forwarding"
 	}
 	value, err := c.proc.SysctlInts(setting)
 	switch {
@@ -50,18 +56,5 @@ func (c *checker) judgeForwarding(subject *check.Subject) {
 		subject.Unknown("does not show whether it forwards packets of pods: %v", err)
 	case value[0] == 0:
 		subject.Critical("does not forward packets of pods: %s is 0", setting).Is(fault.Forwarding).Breaks(fault.Overlay)
-	}
-}
-
-// judgeBridge reports nothing if no pods are connected to the bridge: other network plugins leave an
-// empty one.
-func (c *checker) judgeBridge(subject *check.Subject) {
-	pods, _ := filepath.Glob(filepath.Join(c.env.Files.Sys, "class/net/cni0/brif/*"))
-	if len(pods) == 0 {
-		return
-	}
-	value, err := c.proc.SysctlInts("net.bridge.bridge-nf-call-iptables")
-	if err != nil || value[0] == 0 {
-		subject.Warning("has Services that fail for pods on the same node: load br_netfilter and set net.bridge.bridge-nf-call-iptables to 1").Breaks(fault.Service)
 	}
 }

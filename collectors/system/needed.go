@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
@@ -29,6 +31,18 @@ func (c *checker) isCritical(unit string) bool {
 		return isListed
 	}
 	return !slices.Contains(unneededUnits(c.env.Files), unit)
+}
+
+// severityOf returns the status of needed units that have failed. On a worker, a load balancer may serve applications.
+// If the kubelet does need it, the check of the API server fails, and the warning becomes a critical cause.
+func (c *checker) severityOf(units []string) health.Status {
+	isWorker := c.env.Files.HasKubelet() == nil && !c.env.Files.Installation().Server
+	hasDefaults := slices.Equal(c.CriticalUnits, defaultCriticalUnits)
+	areBalancers := !slices.ContainsFunc(units, func(unit string) bool { return addon.OfUnit(unit).Provides != addon.APIAccess })
+	if isWorker && hasDefaults && areBalancers {
+		return health.Warning
+	}
+	return health.Critical
 }
 
 // unneededUnits returns the units of other ways to run Kubernetes than that of this node. They may be

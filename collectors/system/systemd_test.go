@@ -14,6 +14,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
@@ -210,6 +211,30 @@ func TestUnitIsSameAsItsComponent(t *testing.T) {
 		v := checktest.Of(run, time.Minute).Run(t).Expect("failed units", health.Critical)
 		if got := fmt.Sprint(v.SameAs); got != want {
 			t.Errorf("%v are the same as %s, want %s", units, got, want)
+		}
+	}
+}
+
+func TestLoadBalancerOfAWorkerIsAWarning(t *testing.T) {
+	worker := map[string]string{kubeletConf: "x"}
+	balancer := []brokenUnit{{"haproxy.service", false}}
+	for name, c := range map[string]struct {
+		files      map[string]string
+		configured []string
+		units      []brokenUnit
+		want       health.Status
+	}{
+		"a worker":                {worker, defaultCriticalUnits, balancer, health.Warning},
+		"with its kubelet":        {worker, defaultCriticalUnits, []brokenUnit{{"haproxy.service", false}, {"kubelet.service", false}}, health.Critical},
+		"configured":              {worker, []string{"haproxy.service"}, balancer, health.Critical},
+		"a server":                {map[string]string{kubeletConf: "x", "root/etc/kubernetes/controller-manager.conf": "x"}, defaultCriticalUnits, balancer, health.Critical},
+		"a host for nothing else": {map[string]string{runtimeSetting: ""}, defaultCriticalUnits, balancer, health.Critical},
+	} {
+		node := &checker{settings: settings{CriticalUnits: c.configured}, env: newNode(t, c.files)}
+		report := check.NewReport(time.Now)
+		node.judgeUnits(report.About("failed units", "node test"), c.units)
+		if v := report.Close(true).Verdicts[0]; v.Status != c.want || v.Breaks[0] != fault.APIServer {
+			t.Errorf("%s: %s, and breaks %v", name, v.Status, v.Breaks)
 		}
 	}
 }

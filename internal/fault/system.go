@@ -10,9 +10,13 @@ const System Name = "system"
 
 // The forms of System.
 const (
-	Forwarding    Form = "forwarding"
-	FailedService Form = "failed-service"
+	Forwarding       Form = "forwarding"
+	BridgeUnfiltered Form = "bridge-unfiltered" // the packets on the bridge of the pods bypass the rules of Services
+	FailedService    Form = "failed-service"
 )
+
+// SysctlBlank is the name of a setting of the kernel.
+const SysctlBlank Blank = "SYSCTL"
 
 // AllUnits names the failed units of a finding, separated by spaces. UnitBlank is the one that the steps are about.
 const AllUnits Blank = "UNITS"
@@ -37,9 +41,17 @@ var SystemKind = &Kind{
 		{On: FaultyNode, Text: "See what is short, and what has failed", Command: "head /proc/pressure/*; systemctl --no-pager --state=failed,auto-restart"},
 	},
 	Forms: map[Form]Variant{
-		Forwarding: {Steps: []Step{
+		Forwarding: {Title: "The node does not forward packets of pods", Steps: []Step{
 			{On: FaultyNode, Text: "Let the kernel forward packets between pods", Command: "sysctl -w net.ipv4.ip_forward=1"},
 			{On: FaultyNode, Text: "Keep forwarding on after a reboot", Command: "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/99-forward.conf"},
+		}},
+		BridgeUnfiltered: {Title: "Pods do not reach Services whose pods are on the same node", Steps: []Step{
+			{On: FaultyNode, Text: "Let the rules of Services apply to the bridge of the pods", Command: "modprobe br_netfilter; sysctl -w SYSCTL=1"},
+			{
+				On:      FaultyNode,
+				Text:    "Keep the module and the setting after a reboot",
+				Command: "echo br_netfilter >/etc/modules-load.d/br_netfilter.conf; echo SYSCTL=1 >/etc/sysctl.d/99-bridge.conf",
+			},
 		}},
 		FailedService: {Steps: []Step{
 			{On: FaultyNode, Text: "See which services have failed", Command: "systemctl --no-pager --state=failed,auto-restart", Unless: LogIsRead},
