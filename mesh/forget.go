@@ -54,3 +54,12 @@ func recentlyForgotten(held []store.Node, now time.Time) (names []string) {
 	}
 	return names
 }
+
+func departures(held []store.Node, now time.Time) (all []clusterview.Departure) {
+	for i := range held {
+		if h := &held[i]; h.Left && !isDuplicate(h) {
+			all = append(all, clusterview.Departure{Name: h.Node, Age: max(0, now.Sub(h.LastSeen)), IsForgotten: h.By != ""})
+		}
+	}
+	return all
+}

@@ -49,13 +49,15 @@ func (m *Mesh) viewOf(held []store.Node) clusterview.View {
 	members := m.members()
 	p := m.prober.Partition()
 	v := clusterview.View{
-		Self:       m.cfg.Node,
-		Time:       now,
-		Nodes:      m.viewNodes(held, members, p, now),
-		Partition:  p,
-		Duplicates: m.duplicates(held, now),
-		Forgotten:  recentlyForgotten(held, now),
-		Complete:   m.IsKeeper(),
+		Self:        m.cfg.Node,
+		Time:        now,
+		Nodes:       m.viewNodes(held, members, p, now),
+		Partition:   p,
+		Duplicates:  m.duplicates(held, now),
+		Forgotten:   recentlyForgotten(held, now),
+		Departures:  departures(held, now),
+		ForgetAfter: m.cfg.ForgetAfter,
+		Complete:    m.IsKeeper(),
 	}
 	if m.membership != nil && len(v.Nodes) <= 1 {
 		v.Alone = m.membership.Alone().Reason

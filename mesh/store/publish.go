@@ -94,13 +94,13 @@ func (s *Store) Leave() Delta {
 	return s.publish(head, &health.Snapshot{Node: s.cfg.Node}, object{})
 }
 
-// Forget makes a tombstone for another node, which is gone for good. If it is
+// Forget makes a tombstone for another node, which is gone for good. It may have left before. If it is
 // alive after all, it receives the tombstone and comes back with a newer frame.
 func (s *Store) Forget(node string) (Delta, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := s.nodes[node]
-	if n == nil || n.Left {
+	if n == nil || n.By != "" {
 		return Delta{}, ErrUnknown
 	}
 	if s.isUp(node) {

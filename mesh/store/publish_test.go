@@ -147,6 +147,21 @@ func TestForget(t *testing.T) {
 	}
 }
 
+func TestForgetNodeThatHasLeft(t *testing.T) {
+	c := newClock()
+	a, b, gone := newStore(c, "a", nil), newStore(c, "b", nil), newStore(c, "gone", nil)
+	mustApply(t, publish(t, gone, 1), a, b)
+	mustApply(t, gone.Leave(), a, b)
+	tombstone, err := a.Forget("gone")
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustApply(t, tombstone, b)
+	if n := held(t, b, "gone"); n.By != "a" {
+		t.Errorf("the other node holds %+v", n.Head)
+	}
+}
+
 // Nobody can remove a node that is up for others.
 func TestForgetNodeThatIsUp(t *testing.T) {
 	c := newClock()

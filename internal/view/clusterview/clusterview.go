@@ -23,6 +23,10 @@ type View struct {
 	Duplicates []Duplicate
 	// Forgotten are the nodes that were removed in the last two minutes because they are gone for good, sorted.
 	Forgotten []string
+	// Departures are the nodes that have left or were forgotten within ForgetAfter.
+	Departures []Departure
+	// ForgetAfter is how long the mesh remembers a node that does not report.
+	ForgetAfter time.Duration
 	// Alone says why this node has found no other one although it has seeds. It is empty if the node
 	// has found others, or has no seeds.
 	Alone string
@@ -56,6 +60,13 @@ type Node struct {
 	OK       int // number of results that are OK
 	// Last is the newest report, however old. It is for the facts of a node that is down, and may be nil.
 	Last *health.Snapshot
+}
+
+// Departure is a node that is no longer in the mesh.
+type Departure struct {
+	Name        string
+	Age         time.Duration // since it has left
+	IsForgotten bool          // another node has removed it, because it is gone for good
 }
 
 // Member is what the gossip says about a node.
