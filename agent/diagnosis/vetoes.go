@@ -142,6 +142,9 @@ func isReversed(c *clusterState, l link) bool {
 	if suspect.blames(effect) || findMainPart(c, suspect) == effect {
 		return true
 	}
+	if effect.namesReason() && slices.Contains(effect.Breaks, suspect.fault.Name) {
+		return true // a Node is not deleted because of the pod network that its deletion breaks
+	}
 	broken := effect.fault.whole
 	if broken == "" {
 		return false
