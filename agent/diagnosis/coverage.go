@@ -108,22 +108,29 @@ func untested(v *clusterview.View) (gaps []Gap) {
 
 // addNodes adds what the agent that compares the mesh with the Nodes has found.
 func (c *Coverage) addNodes(v *clusterview.View) {
-	for i := range v.Nodes {
-		n := &v.Nodes[i]
-		count := n.Snapshot.FactsOf(health.NodesWithoutAgent)
-		if !n.Up || len(count) == 0 {
-			continue
-		}
-		for _, fact := range n.Snapshot.FactsOf(health.NodeWithoutAgent) {
-			c.WithoutAgent = append(c.WithoutAgent, UncheckedNode{text.Clip(fact.Subject, 253), text.Clip(fact.Value, 30)})
-		}
-		c.NodesWithoutAgent = max(count[0].Int(), len(c.WithoutAgent))
-		if c.NodesWithoutAgent > 0 {
-			c.Gaps = append(c.Gaps, Gap{"nodes", c.describeNodes()})
-		}
+	n := comparingNode(v)
+	if n == nil {
+		c.Gaps = append(c.Gaps, Gap{"nodes", "whether each node has an agent"})
 		return
 	}
-	c.Gaps = append(c.Gaps, Gap{"nodes", "whether each node has an agent"})
+	running := map[string]bool{} // its list is a few seconds older than the view
+	for i := range v.Nodes {
+		if member := &v.Nodes[i]; member.Up {
+			running[cmp.Or(member.KubernetesName(), member.Name)] = true
+		}
+	}
+	count := n.Snapshot.FactsOf(health.NodesWithoutAgent)[0].Int()
+	for _, fact := range n.Snapshot.FactsOf(health.NodeWithoutAgent) {
+		if running[fact.Subject] {
+			count--
+			continue
+		}
+		c.WithoutAgent = append(c.WithoutAgent, UncheckedNode{text.Clip(fact.Subject, 253), text.Clip(fact.Value, 30)})
+	}
+	c.NodesWithoutAgent = max(count, len(c.WithoutAgent))
+	if c.NodesWithoutAgent > 0 {
+		c.Gaps = append(c.Gaps, Gap{"nodes", c.describeNodes()})
+	}
 }
 
 // describeNodes is "3 nodes without an agent (not ready: n4 and n5; Windows: w1)".
@@ -141,7 +148,11 @@ func (c *Coverage) describeNodes() string {
 		}
 		parts = append(parts, state+": "+names)
 	}
-	return fmt.Sprintf("%s without an agent (%s)", text.Plural(c.NodesWithoutAgent, "node"), strings.Join(parts, "; "))
+	nodes := text.Plural(c.NodesWithoutAgent, "node") + " without an agent"
+	if len(parts) == 0 {
+		return nodes
+	}
+	return nodes + " (" + strings.Join(parts, "; ") + ")"
 }
 
 func (c *Coverage) describe() string {

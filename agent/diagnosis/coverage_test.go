@@ -65,6 +65,9 @@ func TestCoverage(t *testing.T) {
 			nodes{compactNode(all, health.Fact{Name: health.NodesWithoutAgent, Value: "2"}, windows, notReady)},
 			"Not covered: 2 nodes without an agent (not ready: x1; Windows: w1).",
 		},
+		"an agent has just joined": {
+			nodes{compactNode(all, health.Fact{Name: health.NodesWithoutAgent, Value: "1"}, health.Fact{Name: health.NodeWithoutAgent, Subject: "n1"}), worker}, "",
+		},
 		"more than are named": {
 			nodes{compactNode(all, health.Fact{Name: health.NodesWithoutAgent, Value: "90"}, windows)},
 			"Not covered: 90 nodes without an agent (Windows: for example w1).",

@@ -22,9 +22,10 @@ type Engine struct {
 	derived map[derivedKey]*knownFault // of the present diagnosis
 
 	// What earlier diagnoses have found.
-	effects   map[result]effect // so that what recovers last is not taken for a new cause
-	nodes     map[string]sighting
-	reasonIDs map[reason]string
+	effects     map[result]effect // so that what recovers last is not taken for a new cause
+	nodes       map[string]sighting
+	reasonIDs   map[reason]string
+	failedNodes []health.FailedNode
 }
 
 // New returns an Engine that knows the faults which checks declare.
@@ -48,6 +49,7 @@ func (e *Engine) Diagnose(s *Status) {
 	if s.Away == nil {
 		s.Away = e.nodesAway(s)
 	}
+	e.addFailedNodes(s)
 	c := e.survey(s)
 	c.linkCauses()
 	c.judgeNodes(s)
@@ -89,8 +91,7 @@ func (g *Group) addNumbers(p *Partition) {
 	}
 }
 
-// linkCauses finds the cause of each problem, and drops nodes that are away unless they explain
-// something.
+// linkCauses finds the cause of each problem.
 func (c *clusterState) linkCauses() {
 	for _, p := range c.problems {
 		if cause := c.findCause(p); cause != nil && cause.root() != p { // two problems may blame each other
@@ -100,13 +101,7 @@ func (c *clusterState) linkCauses() {
 	for _, revision := range c.engine.revisions {
 		revision.apply(c)
 	}
-	explains := map[*problem]bool{}
-	for _, p := range c.problems {
-		if p.cause != nil && p.cause.nodeAway {
-			explains[p.cause] = true
-		}
-	}
-	c.problems = slices.DeleteFunc(c.problems, func(p *problem) bool { return p.nodeAway && !explains[p] })
+	c.judgeNodesAway()
 }
 
 // judge says whether a group that follows from nothing is a cause.

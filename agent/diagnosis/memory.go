@@ -17,24 +17,25 @@ type sighting struct {
 	Node
 	lastInService time.Time
 	lastListed    time.Time
+	isMissed      bool // in the last diagnosis, it had left and its address did not answer
 }
 
 // cordoned is a maintenance in which the pods of a node go on.
 const cordoned = "cordoned"
 
 // nodesAway returns the nodes that have lately left, or announced that they are shutting down or
-// starting up.
+// starting up. One that has left stays among them for as long as others miss it.
 func (e *Engine) nodesAway(s *Status) (all []Node) {
 	for _, n := range s.Nodes {
 		service := e.nodes[n.Node].lastInService
 		if n.Maintenance == "" || n.Maintenance == cordoned {
 			service = s.Time
 		}
-		e.nodes[n.Node] = sighting{n, service, s.Time}
+		e.nodes[n.Node] = sighting{Node: n, lastInService: service, lastListed: s.Time}
 	}
 	for name, n := range e.nodes {
 		switch since := s.Time.Sub(n.lastInService); {
-		case since > recoveryTime:
+		case since > recoveryTime && !n.isMissed:
 			delete(e.nodes, name)
 		case since > 0:
 			if !n.lastListed.Equal(s.Time) {

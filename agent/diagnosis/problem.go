@@ -53,6 +53,9 @@ func (e *Engine) newProblem(result *Problem) *problem {
 	if p.fault.Each {
 		p.id = idOfEach(p.id, p.Subject)
 	}
+	if p.fault.Name == fault.Silent && p.Form.IsMachineUp() { // it needs other steps than a machine that is down
+		p.id += " " + string(p.Form)
+	}
 	p.began = p.Start().Truncate(time.Minute)
 
 	breaksNothing := slices.Contains(p.Breaks, fault.Nothing)
@@ -127,6 +130,8 @@ func nodeAwayProblem(n *Node, now time.Time) *Problem {
 func (c *clusterState) silentProblem(n *Node) *Problem {
 	p := n.silence(health.Critical, c.now)
 	switch {
+	case c.failed[n.Node] != nil:
+		return c.failureProblem(n, c.failed[n.Node])
 	case n.Maintenance != "":
 		p.Status = health.Unknown
 		p.Describe(n.Node+" is down", "before, it was "+n.Maintenance)

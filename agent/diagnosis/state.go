@@ -18,13 +18,14 @@ type clusterState struct {
 	now    time.Time
 	engine *Engine
 
-	nodes        map[string]string // names, by name and address
-	listed       map[string]*Node  // by name
-	up           int               // how many of them report
-	controlPlane []string          // those with an API server
-	etcdNodes    []string          // those whose member of etcd has a problem
-	agentless    map[string]bool   // those that answer others, but their agent does not run
-	hung         map[string]bool   // those of them on which other programs do not answer either
+	nodes        map[string]string             // names, by name and address
+	listed       map[string]*Node              // by name
+	up           int                           // how many of them report
+	controlPlane []string                      // those with an API server
+	etcdNodes    []string                      // those whose member of etcd has a problem
+	agentless    map[string]bool               // those that answer others, but their agent does not run
+	failed       map[string]*health.FailedNode // those whose kubelet does not work either
+	hung         map[string]bool               // those without an agent on which other programs do not answer either
 
 	server string // a node of the control plane that reports; empty if none is known
 	// usualInstallation stands in for that of a node which has been down for minutes.
@@ -72,6 +73,10 @@ func (e *Engine) survey(s *Status) *clusterState {
 	}
 	for i := range s.Nodes {
 		c.addNode(&s.Nodes[i])
+	}
+	c.failed = make(map[string]*health.FailedNode, len(s.FailedNodes))
+	for i := range s.FailedNodes {
+		c.failed[s.FailedNodes[i].Node] = &s.FailedNodes[i]
 	}
 	for i := range s.Away {
 		c.addNode(&s.Away[i])

@@ -30,39 +30,48 @@ const (
 
 // comparison compares the members of the mesh with the Nodes of Kubernetes.
 type comparison struct {
-	members check.Members
-	logger  log.Logger
+	members    check.Members
+	logger     log.Logger
+	rebootTime time.Duration
+	probe      func(ctx context.Context, n node, ownGossip string) fault.Form
 
 	list          kube.List[corev1.Node, node]
 	listedAt      time.Time
-	nodeOf        map[string]string    // the Nodes of those members that certainly have had one
-	askedAt       map[string]time.Time // by silent member
-	notReadySince map[string]time.Time // by Node without an agent
+	nodeOf        map[string]string      // the Nodes of those members that certainly have had one
+	askedAt       map[string]time.Time   // by silent member
+	notReadySince map[string]time.Time   // by Node without an agent
+	inspections   map[string]*inspection // by Node whose agent does not run
 }
 
-func newComparison(members check.Members, logger log.Logger) *comparison {
-	return &comparison{members: members, logger: logger, list: kube.Nodes(summarizeNode)}
+func newComparison(members check.Members, logger log.Logger, rebootTime time.Duration) *comparison {
+	return &comparison{members: members, logger: logger, rebootTime: rebootTime, probe: probeMachine, list: kube.Nodes(summarizeNode)}
 }
 
 func (c *comparison) run(ctx context.Context, api nodeReader, r *check.Report) error {
 	view := c.members.View()
-	c.identify(view.Nodes)
+	c.identify(&view)
 	err := c.forgetRemoved(ctx, api, view.Nodes, r.Now())
 	if err == nil {
 		err = c.refreshList(ctx, api, r.Now())
 	}
-	if c.list.Kept != nil && !c.list.IsFull() {
-		c.report(r, c.withoutAgent(view.Nodes))
+	if c.list.Kept == nil || c.list.IsFull() {
+		return err
 	}
+	absences := c.absences(&view, c.withoutAgent(view.Nodes), r.Now())
+	err = cmp.Or(err, c.inspect(ctx, api, &view, absences, r.Now()))
+	c.report(r, c.withoutAgent(view.Nodes))
 	return err
 }
 
 // identify finds the Node of each member. A member that does not name its Node, such as an agent of
 // version 0.2.0, must have both the name and an address of one.
-func (c *comparison) identify(members []clusterview.Node) {
-	nodeOf := make(map[string]string, len(members))
-	for i := range members {
-		member := &members[i]
+func (c *comparison) identify(view *clusterview.View) {
+	nodeOf := make(map[string]string, len(view.Nodes))
+	for _, departed := range view.Departures {
+		nodeOf[departed.Name] = c.nodeOf[departed.Name]
+	}
+	for i := range view.Nodes {
+		member := &view.Nodes[i]
 		name := cmp.Or(member.KubernetesName(), c.nodeOf[member.Name])
 		namesake := c.list.Kept[strings.ToLower(member.Name)]
 		if name == "" && slices.Contains(namesake.addresses, hostaddr.Host(member.Member.Gossip)) {
@@ -113,7 +122,9 @@ func (c *comparison) report(r *check.Report, nodes []node) {
 		r.Fact(health.NodeWithoutAgent, n.name, n.state.String())
 	}
 	subject := r.About(nodesJob, "").Of(fault.UncheckedNodeKind)
-	switch names := c.longNotReady(nodes, r.Now()); len(names) {
+	failed := c.reportFailures(r)
+	names := slices.DeleteFunc(c.longNotReady(nodes, r.Now()), func(name string) bool { return slices.Contains(failed, name) })
+	switch len(names) {
 	case 0:
 		subject.Note("%d of %d Nodes have an agent", len(c.list.Kept)-len(nodes), len(c.list.Kept))
 	case 1:

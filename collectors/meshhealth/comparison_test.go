@@ -16,10 +16,13 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/network/probe"
@@ -36,15 +39,32 @@ type cluster struct {
 	requests int
 	isBack   bool // silent members cannot be forgotten
 	warnings int
+
+	leases     map[string]time.Time // their renewTime
+	departures map[string]departure
+	machines   map[string]fault.Form // what a probe finds; fault.Down if it is missing
+	beforeRun  func()
+}
+
+type departure struct {
+	at          time.Time
+	isForgotten bool
 }
 
 // newCluster has the node "first", with an agent.
 func newCluster() *cluster {
 	c := &cluster{now: time.Now(), agents: map[string]*clusterview.Node{}, nodes: map[string]*corev1.Node{}}
-	c.comparison = newComparison(c, log.NewNopLogger())
+	c.leases, c.departures, c.machines, c.beforeRun = map[string]time.Time{}, map[string]departure{}, map[string]fault.Form{}, func() {}
+	c.takeOver()
 	c.addNode("first", corev1.ConditionTrue)
 	c.addAgent("first", "first")
 	return c
+}
+
+// takeOver lets another agent compare, which knows nothing of earlier runs.
+func (c *cluster) takeOver() {
+	c.comparison = newComparison(c, log.NewNopLogger(), fault.RebootTime)
+	c.probe = func(_ context.Context, n node, _ string) fault.Form { return cmp.Or(c.machines[n.name], fault.Down) }
 }
 
 func (c *cluster) addNode(name string, ready corev1.ConditionStatus) *corev1.Node {
@@ -62,8 +82,15 @@ func (c *cluster) addAgent(name, nodeName string) *clusterview.Node {
 }
 
 func (c *cluster) View() (v clusterview.View) {
-	for _, n := range c.agents {
-		v.Nodes = append(v.Nodes, *n)
+	v = clusterview.View{Self: "first", Time: c.now, ForgetAfter: 24 * time.Hour}
+	for _, name := range slices.Sorted(maps.Keys(c.agents)) {
+		v.Nodes = append(v.Nodes, *c.agents[name])
+		if !c.agents[name].Up {
+			v.Partition.Down = append(v.Partition.Down, name)
+		}
+	}
+	for name, d := range c.departures {
+		v.Departures = append(v.Departures, clusterview.Departure{Name: name, Age: c.now.Sub(d.at), IsForgotten: d.isForgotten})
 	}
 	return v
 }
@@ -82,6 +109,13 @@ func (c *cluster) Get(_ context.Context, path string, into any) error {
 	c.requests++
 	if c.failure != 0 {
 		return kube.CheckResponse(&probe.Answer{Code: c.failure}, path)
+	}
+	if _, name, isLease := strings.Cut(path, "/leases/"); isLease {
+		if c.leases[name].IsZero() {
+			return kube.CheckResponse(&probe.Answer{Code: http.StatusNotFound}, path)
+		}
+		into.(*coordinationv1.Lease).Spec.RenewTime = &metav1.MicroTime{Time: c.leases[name]}
+		return nil
 	}
 	var list corev1.NodeList
 	query, _ := url.ParseQuery(strings.TrimPrefix(path, "/api/v1/nodes?"))
@@ -111,6 +145,7 @@ func (c *cluster) Node(_ context.Context, name string) (*corev1.Node, error) {
 func (c *cluster) runFor(d time.Duration) (content check.Content) {
 	for range d / nodesTiming.Interval {
 		c.now = c.now.Add(nodesTiming.Interval)
+		c.beforeRun()
 		r := check.NewReport(func() time.Time { return c.now })
 		_ = c.run(context.Background(), c, r)
 		content = r.Close(true)
@@ -211,9 +246,9 @@ func TestInstallationAndRolloutAreNoFinding(t *testing.T) {
 	expect("0")
 }
 
-func TestNodeThatIsNotReadyIsAWarningAndNoCause(t *testing.T) {
+func TestNodeThatHasBeenDeadForDaysIsAWarningAndNoCause(t *testing.T) {
 	c := newCluster()
-	c.addNode("dead", corev1.ConditionUnknown)
+	c.addNode("dead", corev1.ConditionUnknown).Status.Conditions[0].LastTransitionTime.Time = c.now.Add(-25 * time.Hour)
 	c.addNode("cordoned", corev1.ConditionUnknown).Spec.Unschedulable = true
 	c.addNode("Windows", corev1.ConditionUnknown).Labels = map[string]string{corev1.LabelOSStable: "windows"}
 	c.addNode("virtual", corev1.ConditionUnknown).Labels = map[string]string{"type": "virtual-kubelet"}
@@ -248,7 +283,7 @@ func TestRequestsAreBounded(t *testing.T) {
 	delete(c.nodes, "n99")
 	c.requests = 0
 	c.runFor(3 * nodesTiming.Interval)
-	if c.requests > 3*(maxLookups+1) || c.agents["n99"] != nil {
+	if c.requests > 3*(maxLookups+1+2*inspectionsPerRun) || c.agents["n99"] != nil {
 		t.Errorf("%d requests, the deleted node: %v", c.requests, c.agents["n99"])
 	}
 }
@@ -293,8 +328,8 @@ func TestIncompleteListIsNotReported(t *testing.T) {
 func TestLookupsOfASilentMember(t *testing.T) {
 	for age, want := range map[time.Duration]int{time.Minute: 24, longSilence: 2} {
 		c := newCluster()
-		c.addAgent("etcd-1", "") // it has no Node to ask for
-		c.addNode("n", corev1.ConditionUnknown)
+		c.addAgent("etcd-1", "")                                                                                          // it has no Node to ask for
+		c.addNode("n", corev1.ConditionUnknown).Status.Conditions[0].LastTransitionTime.Time = c.now.Add(-25 * time.Hour) // not inspected
 		agent := c.addAgent("n", "n")
 		agent.Up = false
 		agent.Age = age

@@ -1,6 +1,7 @@
 package meshhealth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -8,10 +9,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 const (
-	pagesPerRun = 2
+	usualKubeletPort = 10250
+	pagesPerRun      = 2
 	// The Nodes are listed every minute, and less often if there are more than 200.
 	minListInterval     = time.Minute
 	listIntervalPerNode = 300 * time.Millisecond
@@ -21,13 +24,24 @@ const (
 type node struct {
 	name      string
 	addresses []string
+	address   string // at which it is probed; empty if it has none
+	port      int    // of its kubelet
 	state     kube.NodeState
+	ready     corev1.NodeCondition
 }
 
 func summarizeNode(object *corev1.Node) (node, bool) {
-	n := node{name: object.Name, state: kube.StateOf(object)}
+	n := node{
+		name:  object.Name,
+		port:  cmp.Or(int(object.Status.DaemonEndpoints.KubeletEndpoint.Port), usualKubeletPort),
+		state: kube.StateOf(object),
+		ready: kubestatus.ReadyCondition(object),
+	}
 	for _, address := range object.Status.Addresses {
 		n.addresses = append(n.addresses, address.Address)
+		if address.Type == corev1.NodeInternalIP || address.Type == corev1.NodeExternalIP {
+			n.address = cmp.Or(n.address, address.Address) // the kubelet lists its main address first
+		}
 	}
 	return n, true
 }

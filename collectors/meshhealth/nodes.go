@@ -30,6 +30,7 @@ type nodeReader interface {
 type nodesSettings struct {
 	check.Timing
 	Kubeconfig string
+	RebootTime time.Duration
 }
 
 // Start needs no credentials: a mesh without Kubernetes is healthy, and the status says that nothing is compared.
@@ -37,7 +38,7 @@ func (s *nodesSettings) Start(env *check.Env) (check.Run, error) {
 	if env.Members == nil {
 		return nil, check.NeedsAgent
 	}
-	c := &candidate{env: env, kubeconfig: s.Kubeconfig}
+	c := &candidate{env: env, kubeconfig: s.Kubeconfig, rebootTime: s.RebootTime}
 	return c.run, nil
 }
 
@@ -48,6 +49,7 @@ const searchInterval = 30 * time.Second
 type candidate struct {
 	env        *check.Env
 	kubeconfig string
+	rebootTime time.Duration
 
 	asker      *asker.Asker // nil without credentials
 	nextSearch time.Time
@@ -84,7 +86,7 @@ func (c *candidate) takeTurn(ctx context.Context, r *check.Report) (err error) {
 		return err
 	}
 	if c.comparison == nil {
-		c.comparison = newComparison(c.env.Members, c.env.Logger)
+		c.comparison = newComparison(c.env.Members, c.env.Logger, c.rebootTime)
 	}
 	err = c.comparison.run(ctx, api, r)
 	c.asker.Done(r, err)

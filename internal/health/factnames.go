@@ -26,11 +26,12 @@ const (
 	PodsOnly FactName = "pods-only" // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
 )
 
-// The facts about the Nodes of Kubernetes. Only the agent that compares them with the mesh has the last two.
+// The facts about the Nodes of Kubernetes. Only the agent that compares them with the mesh has the last three.
 const (
 	KubernetesNode    FactName = "kubernetes-node"     // the name of this host's Node, once the API server has returned it
 	NodesWithoutAgent FactName = "nodes-without-agent" // their number
 	NodeWithoutAgent  FactName = "node-without-agent"  // by name, for some of them: what Kubernetes says of it
+	FailedNodeFact    FactName = "failed-node"         // by name: a FailedNode
 )
 
 // DeletedInService is true if the Node of this host was deleted while it was not cordoned.
