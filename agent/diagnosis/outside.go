@@ -31,13 +31,14 @@ func failedNodes(v *clusterview.View) []health.FailedNode {
 }
 
 // addFailedNodes lists the failed nodes as down, also those that have left the mesh. While no agent looks at them, as during
-// an outage of the API server, they stay failed until their agents are back.
+// an outage of the API server, they stay failed until their agents are back or they are forgotten.
 func (e *Engine) addFailedNodes(s *Status) {
 	if s.FailedNodes == nil {
 		s.FailedNodes = e.failedNodes
 	}
 	s.FailedNodes = slices.DeleteFunc(slices.Clone(s.FailedNodes), func(failed health.FailedNode) bool {
-		return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Node == failed.Node && n.Up })
+		isBack := slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Node == failed.Node && n.Up })
+		return isBack || slices.Contains(s.forgotten, failed.Node)
 	})
 	e.failedNodes = s.FailedNodes
 	for _, failed := range s.FailedNodes {

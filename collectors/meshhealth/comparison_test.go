@@ -91,6 +91,9 @@ func (c *cluster) View() (v clusterview.View) {
 	}
 	for name, d := range c.departures {
 		v.Departures = append(v.Departures, clusterview.Departure{Name: name, Age: c.now.Sub(d.at), IsForgotten: d.isForgotten})
+		if d.isForgotten {
+			v.Forgotten = append(v.Forgotten, name)
+		}
 	}
 	return v
 }
