@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/imagefile"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // deploy installs or upgrades the agents. The chart is changed only after the image has arrived, so an earlier failure
@@ -71,12 +72,15 @@ func undeploy(ctx context.Context, r *release, s settings) error {
 	if err := r.awaitRemoval(ctx); err != nil {
 		return err
 	}
+	nodes, err := r.cluster.nodes(ctx)
+	if err != nil {
+		return err
+	}
 	if installed.Image.Repository == imagefile.Repository {
-		nodes, err := r.cluster.nodes(ctx)
-		if err != nil {
-			return err
-		}
 		removeImages(ctx, nodes, s.ssh)
+	}
+	if names := nodesWithConditions(nodes); len(names) > 0 {
+		fmt.Printf("The node conditions of Grapevine remain on %s. To remove them, see alerts/runbooks/agent.md.\n", text.List(names, 10))
 	}
 	fmt.Println("Grapevine is removed. Its history stays on the nodes, in /var/lib/grapevine.")
 	return nil

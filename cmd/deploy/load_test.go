@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -97,6 +98,38 @@ func TestLocalClusters(t *testing.T) {
 				t.Errorf("%q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestFailuresThatK3dOnlyLogs(t *testing.T) {
+	nodes := []corev1.Node{newNode("n1", corev1.ConditionTrue), newNode("n10", corev1.ConditionTrue)}
+	nodes[0].Spec.ProviderID = "k3s://k3d-my-lab-server-0"
+	for line, want := range map[string][]bool{
+		"failed to import images in node 'n10': no space": {false, true},
+		"failed to copy image tar 'FILE' to tools node!":  {true, true},
+		"failed to delete one or more tarballs":           {false, false},
+	} {
+		standIn(t, "k3d", `echo "ERRO[0002] `+line+`" >&2`)
+		local := findLocalCluster(nodes)
+		for i, node := range nodes {
+			if err := local.load(t.Context(), node, "FILE"); (err != nil) != want[i] {
+				t.Errorf("%s: %s: %v", line, node.Name, err)
+			}
+		}
+	}
+}
+
+func TestNodesWithConditions(t *testing.T) {
+	managed := func(name, manager, conditions string) corev1.Node {
+		node := newNode(name, corev1.ConditionUnknown)
+		fields := &metav1.FieldsV1{Raw: []byte(`{"f:status":{"f:conditions":{` + conditions + `}}}`)}
+		node.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: manager, FieldsV1: fields}}
+		return node
+	}
+	const condition = `"k:{\"type\":\"KernelReady\"}":{".":{},"f:status":{},"f:type":{}}`
+	nodes := []corev1.Node{managed("n1", "kubelet", condition), managed("n2", "grapevine", condition), managed("n3", "grapevine", "")}
+	if got := nodesWithConditions(nodes); !slices.Equal(got, []string{"n2"}) {
+		t.Error(got)
 	}
 }
 

@@ -1,13 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 // localCluster is a cluster of kind, k3d or minikube, whose program loads images.
@@ -16,13 +20,15 @@ type localCluster struct {
 	args    []string // the file follows them
 	env     []string
 
-	nodeFlag string // selects one node; empty if the program loads the image on all nodes at once
-	isLoaded bool   // on all nodes
+	nodeFlag string          // selects one node; empty if the program loads the image on all nodes at once
+	isLoaded bool            // the program has run for all nodes
+	log      strings.Builder // what it has then written to stderr
 }
 
 var (
 	kindProviderID = regexp.MustCompile(`^kind://([^/]+)/([^/]+)/`)
 	k3dProviderID  = regexp.MustCompile(`^k3s://k3d-(.+)-(?:server|agent)-\d+$`)
+	colors         = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 )
 
 // findLocalCluster returns nil for other clusters. It looks at the nodes, because contexts can be renamed.
@@ -48,7 +54,7 @@ func findLocalCluster(nodes []corev1.Node) *localCluster {
 
 func (l *localCluster) load(ctx context.Context, node corev1.Node, file string) error {
 	if l.isLoaded {
-		return nil
+		return l.loggedFailure(node)
 	}
 	if _, err := exec.LookPath(l.program); err != nil {
 		return fmt.Errorf("this is a cluster of %s, but %[1]s is not in PATH: install it", l.program)
@@ -59,9 +65,21 @@ func (l *localCluster) load(ctx context.Context, node corev1.Node, file string) 
 	}
 	cmd.Args = append(cmd.Args, file)
 	cmd.Env = append(os.Environ(), l.env...)
+	l.log.Reset()
+	cmd.Stderr = &l.log
 	if _, err := output(cmd); err != nil {
-		return fmt.Errorf("%s: %w", l.program, err)
+		return fmt.Errorf("%s: %s", l.program, cmp.Or(text.Clip(oneLine(l.log.String()), 1000), err.Error()))
 	}
 	l.isLoaded = l.nodeFlag == ""
+	return l.loggedFailure(node)
+}
+
+// loggedFailure finds the failures of k3d, which only logs them, and exits with 0.
+func (l *localCluster) loggedFailure(node corev1.Node) error {
+	for line := range strings.Lines(l.log.String()) {
+		if strings.Contains(line, "failed to copy image") || strings.Contains(line, "failed to import images in node '"+node.Name+"'") {
+			return fmt.Errorf("%s: %s", l.program, text.Clip(oneLine(colors.ReplaceAllString(line, "")), 1000))
+		}
+	}
 	return nil
 }

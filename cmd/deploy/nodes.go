@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -27,6 +28,20 @@ func readiness(node corev1.Node) corev1.ConditionStatus {
 }
 
 func isReady(node corev1.Node) bool { return readiness(node) == corev1.ConditionTrue }
+
+// nodesWithConditions returns the nodes that have conditions of an agent. One that was down could not remove them.
+func nodesWithConditions(nodes []corev1.Node) (names []string) {
+	for _, node := range nodes {
+		for _, entry := range node.ManagedFields {
+			isOfAgent := entry.Manager == "grapevine" && entry.FieldsV1 != nil
+			if isOfAgent && bytes.Contains(entry.FieldsV1.Raw, []byte(`"k:{\"type\":`)) {
+				names = append(names, node.Name)
+				break
+			}
+		}
+	}
+	return names
+}
 
 // selectNodes returns the nodes on which a DaemonSet runs a pod.
 func selectNodes(nodes []corev1.Node, pod corev1.PodSpec) []corev1.Node {
