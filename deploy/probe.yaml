@@ -3,6 +3,15 @@
 #
 #     grapevine image --name=localhost/grapevine:probe | ctr -n k8s.io images import -
 #     kubectl apply -f probe.yaml
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: grapevine-probe
+  labels: {app.kubernetes.io/name: grapevine-probe}
+value: -10
+preemptionPolicy: Never
+description: Probe pods of Grapevine. On a full node they wait, and give their place to other pods.
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -22,6 +31,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       nodeSelector: {kubernetes.io/os: linux}
+      priorityClassName: grapevine-probe
       tolerations: [{operator: Exists}]
       terminationGracePeriodSeconds: 10
       containers:

@@ -17,6 +17,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -35,11 +36,12 @@ func helm(t *testing.T, args ...string) (output string, err error) {
 
 // rendering has the objects of the chart that start containers.
 type rendering struct {
-	agents  appsv1.DaemonSet
-	probes  appsv1.DaemonSet
-	testPod corev1.Pod
-	keygen  batchv1.Job
-	config  struct {
+	agents     appsv1.DaemonSet
+	probes     appsv1.DaemonSet
+	probeClass schedulingv1.PriorityClass
+	testPod    corev1.Pod
+	keygen     batchv1.Job
+	config     struct {
 		Checks struct {
 			Smoke struct {
 				Image      string
@@ -72,6 +74,12 @@ func render(t *testing.T, chart string, args ...string) (r rendering) {
 				r.probes = set
 			} else {
 				r.agents = set
+			}
+		case "PriorityClass":
+			var class schedulingv1.PriorityClass
+			try.Must(t, yaml.UnmarshalStrict(object.Raw, &class))
+			if class.Name == "grapevine-probe" {
+				r.probeClass = class
 			}
 		case "Pod":
 			try.Must(t, yaml.UnmarshalStrict(object.Raw, &r.testPod))
@@ -139,10 +147,16 @@ func TestProbePodsFollowAgents(t *testing.T) {
 	r := render(t, chart, "--set=probe=null,image.repository=registry.local/g,nodeSelector.pool=a,tolerations[0].key=b,imagePullSecrets[0].name=c")
 	shared := func(set appsv1.DaemonSet) []any {
 		pod := set.Spec.Template.Spec
-		return []any{pod.NodeSelector, pod.Affinity, pod.Tolerations, pod.PriorityClassName, pod.ImagePullSecrets, pod.Containers[0].Image, pod.Containers[0].ImagePullPolicy}
+		return []any{pod.NodeSelector, pod.Affinity, pod.Tolerations, pod.ImagePullSecrets, pod.Containers[0].Image, pod.Containers[0].ImagePullPolicy}
 	}
 	if got, want := shared(r.probes), shared(r.agents); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+	// The scheduler goes by the policy, the kubelet by the value. The check cluster expects pods below 0 to wait.
+	class := r.probeClass
+	displacesNothing := class.Value < 0 && reflect.DeepEqual(class.PreemptionPolicy, new(corev1.PreemptNever))
+	if name := r.probes.Spec.Template.Spec.PriorityClassName; name != class.Name || !displacesNothing {
+		t.Errorf("the probe pods have the class %q, and the chart has %+v", name, class)
 	}
 	for _, value := range []string{"probe.enabled=false", "image.tag=0.2.0"} {
 		if render(t, chart, "--set="+value).probes.Name != "" {

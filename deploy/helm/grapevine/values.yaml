@@ -41,7 +41,7 @@ nodeConditions: false
 events: false # without conditions
 
 # A small unprivileged pod beside each agent, through which it tests the network as pods see it. It takes one pod
-# address on each node, and has a NetworkPolicy that allows its traffic.
+# address on each node, and has a NetworkPolicy that allows its traffic. With its own PriorityClass it displaces no pod.
 probe:
   enabled: true
 

@@ -5,16 +5,16 @@
 {{- range splitList "\n---\n" $file }}
   {{- $object := fromYaml . }}
   {{- $_ := set $object.metadata "name" (print $.Release.Name "-probe") }}
-  {{- $_ := set $object.metadata "namespace" $.Release.Namespace }}
+  {{- if $object.metadata.namespace }}
+    {{- $_ := set $object.metadata "namespace" $.Release.Namespace }}
+  {{- end }}
   {{- if eq $object.kind "DaemonSet" }}
     {{- $_ := merge $object.spec.template.metadata.labels ($.Values.podLabels | default dict) }}
     {{- $pod := $object.spec.template.spec }}
     {{- $_ := set $pod "nodeSelector" (include "grapevine.nodeSelector" $ | mustFromJson) }}
     {{- $_ := set $pod "affinity" (include "grapevine.affinity" $ | mustFromJson) }}
     {{- $_ := set $pod "tolerations" (include "grapevine.tolerations" $ | mustFromJson) }}
-    {{- with include "grapevine.priorityClassName" $ }}
-      {{- $_ := set $pod "priorityClassName" . }}
-    {{- end }}
+    {{- $_ := set $pod "priorityClassName" $object.metadata.name }}
     {{- with $.Values.imagePullSecrets }}
       {{- $_ := set $pod "imagePullSecrets" . }}
     {{- end }}
