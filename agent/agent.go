@@ -20,6 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
+	"github.com/grapevine-mesh/grapevine/agent/canstop/endpoints"
 	"github.com/grapevine-mesh/grapevine/agent/config"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/exposition"
@@ -81,6 +82,7 @@ type Agent struct {
 	// hasPublished is whether the other nodes have been sent the results of all checks of this one.
 	hasPublished atomic.Bool
 	installation atomic.Pointer[health.Facts] // nil until it is known
+	endpoints    endpoints.Finder
 
 	sendingTest sync.Mutex // held while a test message is sent
 

@@ -24,7 +24,8 @@ func (a *Agent) shareInstallation(ctx context.Context) {
 	var known distro.Installation
 	var caller blocking.Caller[installationReport]
 	for {
-		found, err := caller.Do(ctx, a.readInstallation) // without a timeout: on a busy node, a late result is still right
+		// Without a timeout: on a busy node, a late result is still right.
+		found, err := caller.Do(ctx, func(step func(string)) (installationReport, error) { return a.readInstallation(ctx, step) })
 		if err == nil && found.Installation != known {
 			gauge.Reset()
 			gauge.WithLabelValues(found.LabelValues()...).Set(1)
@@ -45,7 +46,7 @@ type installationReport struct {
 	facts health.Facts
 }
 
-func (a *Agent) readInstallation(step func(string)) (installationReport, error) {
+func (a *Agent) readInstallation(ctx context.Context, step func(string)) (installationReport, error) {
 	step("reading the files of the node")
 	files, missed := a.cfg.Paths.Track()
 	found := installationReport{Installation: files.Installation()}
@@ -54,6 +55,7 @@ func (a *Agent) readInstallation(step func(string)) (installationReport, error) 
 	if found.Server {
 		found.facts = append(found.facts, files.EtcdServerFacts()...)
 	}
+	found.facts = append(found.facts, a.endpoints.Facts(ctx, files.Optional(), found.Installation)...)
 	if a.installation.Load() != nil { // what was found before holds
 		return found, missed.Or(nil)
 	}

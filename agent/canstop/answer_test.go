@@ -32,6 +32,8 @@ func TestWholeAnswer(t *testing.T) {
 	const (
 		all        = "cp-1 cp-2 cp-3"
 		keepsTwo   = "etcd keeps 2 of its 3 members, and needs 2"
+		unchecked  = "\nto accept this risk, add --accept=unchecked"
+		recently   = " is cordoned, and has been for less than a day"
 		keepsOne   = "etcd would lose its quorum: it needs 2 of its 3 members, and would keep 1"
 		othersStay = keepsTwo + "\nthe API server stays ready on cp-2 and cp-3\nthe scheduler stays ready on cp-2 and cp-3\n" +
 			"the controller manager stays ready on cp-2 and cp-3"
@@ -54,11 +56,11 @@ func TestWholeAnswer(t *testing.T) {
 		"a server":      {3, nil, "cp-1", true, othersStay},
 		"a worker":      {3, nil, "worker", true, ""},
 		"a DNS server":  {3, nil, "dns-1", true, "cluster DNS stays ready on dns-2"},
-		"two servers":   {3, nil, "cp-1 cp-2", false, keepsOne},
-		"both of two":   {2, []edit{on("cp-1 cp-2", noComponents)}, "cp-1 cp-2", false, "etcd would lose its quorum: it needs 2 of its 2 members, and would keep 0"},
+		"two servers":   {3, nil, "cp-1 cp-2", false, keepsOne + stopFewer},
+		"both of two":   {2, []edit{on("cp-1 cp-2", noComponents)}, "cp-1 cp-2", false, "etcd would lose its quorum: it needs 2 of its 2 members, and would keep 0" + stopFewer},
 		"the only one":  {1, []edit{on("cp-1", noComponents)}, "cp-1", false, "etcd would lose its only member\nto accept this outage, add --accept=control-plane-outage"},
 		"it has left":   {3, []edit{func(c *Cluster) { c.WithoutAgent = []string{"worker"} }}, "worker", true, ""},
-		"never checked": {3, []edit{on("worker", oldAgent), on("worker", down)}, "worker", false, "worker is down"},
+		"never checked": {3, []edit{on("worker", oldAgent), on("worker", down)}, "worker", false, "worker is down" + unchecked},
 
 		"a member cannot be asked": {3, []edit{on("cp-2", hangs)}, "cp-1", false,
 			keepsOne + "\nmember e2 of etcd on cp-2 cannot be asked\ncontrol plane node cp-2 cannot be asked"},
@@ -80,9 +82,9 @@ func TestWholeAnswer(t *testing.T) {
 		"its member was removed":               {3, []edit{on("worker", removed)}, "worker", true, ""},
 		"no member has ever responded":         {3, []edit{on(all, unidentified)}, "worker", true, ""},
 		"its member is none of the voters": {3, []edit{on("worker", unknownMember(health.MainEtcd))}, "worker", false,
-			"member new:2379 of etcd on worker has not listed the other members"},
+			"member new:2379 of etcd on worker has not listed the other members" + unchecked},
 		"its member has another purpose": {3, []edit{without("cp-3"), on("worker", unknownMember(health.EventsEtcd))}, "worker", false,
-			"member new:2379 of etcd for events on worker has not listed the other members"},
+			"member new:2379 of etcd for events on worker has not listed the other members" + unchecked},
 		"a learner does not keep a worker": {3, []edit{on("dns-1", learner)}, "worker", true, ""},
 		"an old report of a learner": {3, []edit{on("worker", learner), onMember("worker", func(m *Member) { m.Local = false }), on("worker", down)},
 			"cp-1", true, othersStay},
@@ -90,16 +92,16 @@ func TestWholeAnswer(t *testing.T) {
 		"a member at the name of its node": {3, []edit{watchedFromAfar("cp-1:2379", "e1")}, "cp-1", true, keepsTwo},
 		"a member named after its node":    {3, []edit{watchedFromAfar("10.9.9.9:2379", "cp-1")}, "cp-1", true, keepsTwo},
 		"such a member makes it a server": {3, []edit{watchedFromAfar("cp-1:2379", "e1"), on("cp-2", cordoned)}, "cp-1", false,
-			"control plane node cp-2 is cordoned"},
-		"so does a member of its own": {3, []edit{on("worker", removed), on("worker", cordoned)}, "cp-1", false, "control plane node worker is cordoned"},
+			"control plane node cp-2" + recently},
+		"so does a member of its own": {3, []edit{on("worker", removed), on("worker", cordoned)}, "cp-1", false, "control plane node worker" + recently},
 		"so do the files of one": {3, []edit{on("worker", func(n *Node) { n.HasEtcd = true }), on("worker", cordoned)}, "cp-1", false,
-			"control plane node worker is cordoned"},
+			"control plane node worker" + recently},
 		"another server has only etcd": {3, []edit{on("cp-1 cp-2", noComponents)}, "cp-1", true, keepsTwo},
 
 		"no DNS, and it is down": {3, []edit{on("dns-1 dns-2", noComponents), on("worker", down)}, "worker", true,
 			"worker is down\nnot checked, because no agent has found them: cluster DNS"},
 		"DNS may have moved to a node that is down": {3, []edit{on("dns-1 dns-2", broken(fault.DNS)), on("worker", down)}, "worker", false,
-			"the pods of worker are not known, and no other node has a ready DNS server"},
+			"the pods of worker are not known, and no other node has a ready DNS server\nto accept this risk, add --accept=dns-outage"},
 		"the other node with DNS is not ready": {3, []edit{on("dns-2", func(n *Node) { n.NotReady = true })}, "dns-1", false,
 			"cluster DNS runs on dns-1, and is ready on no other node that is in service\nto accept this outage, add --accept=dns-outage"},
 	} {

@@ -15,7 +15,7 @@ import (
 // Question asks whether some nodes may be down at the same time.
 type Question struct {
 	Nodes  []string // names in the mesh or in Kubernetes
-	Accept []Kind   // ControlPlaneOutage, DNSOutage or both
+	Accept []Risk
 }
 
 const (
@@ -42,10 +42,10 @@ func ParseQuestion(nodes, accept []string) (q Question, _ error) {
 		return q, fmt.Errorf("%d nodes are too many: ask about at most %d", len(q.Nodes), maxNodes)
 	}
 	for _, word := range distinct(namelist.Split(strings.Join(accept, "\n"))) {
-		if !Kind(word).isAcceptable() {
-			return q, fmt.Errorf("cannot accept %q: only %s and %s", text.Clip(word, 40), ControlPlaneOutage, DNSOutage)
+		if !slices.Contains(Risks(), word) {
+			return q, fmt.Errorf("cannot accept %q: only %s", text.Clip(word, 40), strings.Join(Risks(), ", "))
 		}
-		q.Accept = append(q.Accept, Kind(word))
+		q.Accept = append(q.Accept, Risk(word))
 	}
 	return q, nil
 }
@@ -65,17 +65,46 @@ const (
 	Partition          Kind = "partition"            // the answering node does not reach a part of the cluster
 	NoData             Kind = "no-data"              // data are missing or too old
 	UnknownNode        Kind = "unknown-node"         // no agent has the name
-	ControlPlaneOutage Kind = "control-plane-outage" // the control plane is too small to lose any node
+	ControlPlaneOutage Kind = "control-plane-outage" // the control plane is too small to lose any node, or is reached only through it
 	DNSOutage          Kind = "dns-outage"           // no other node has a ready server of cluster DNS
 )
 
-// isAcceptable is true of the reasons that waiting may never end.
-func (k Kind) isAcceptable() bool { return k == ControlPlaneOutage || k == DNSOutage }
+// Risk is what a question may accept. Each reason that can last in a healthy cluster has one.
+type Risk string
+
+// The risks.
+const (
+	ControlPlaneRisk = Risk(ControlPlaneOutage)
+	DNSRisk          = Risk(DNSOutage)
+	// SingleInstance accepts these two outages only if no other node runs an API server, or cluster DNS.
+	SingleInstance Risk = "single-instance"
+	Cordoned       Risk = "cordoned"  // another control plane node is cordoned, and it is not known since when
+	Learner        Risk = "learner"   // etcd has a member that does not vote
+	Unchecked      Risk = "unchecked" // no agent checks a part of the control plane
+
+	noRisk Risk = "" // the reason ends by waiting, or with a repair
+)
+
+// Risks returns the names of all risks.
+func Risks() []string {
+	return []string{string(SingleInstance), string(ControlPlaneRisk), string(DNSRisk), string(Cordoned), string(Learner), string(Unchecked)}
+}
 
 // Reason is a reason not to stop the nodes.
 type Reason struct {
-	Kind Kind   `json:"kind"`
-	Text string `json:"text"`
+	Kind   Kind   `json:"kind"`
+	Text   string `json:"text"`
+	Accept Risk   `json:"accept,omitempty"` // with which a question accepts it
+}
+
+func (r Reason) isOutage() bool { return r.Kind == ControlPlaneOutage || r.Kind == DNSOutage }
+
+// risk also reads the reasons of version 0.3.0, which lack Accept.
+func (r Reason) risk() Risk {
+	if r.isOutage() {
+		return Risk(r.Kind)
+	}
+	return r.Accept
 }
 
 // Answer is the answer to a Question.
@@ -98,18 +127,22 @@ func (a *Answer) Headline() string {
 
 // Details returns the lines below the headline. acceptOption is how the reader accepts an outage, such as "--accept".
 func (a *Answer) Details(acceptOption string) (lines []string) {
-	var kinds []string
+	var risks []string
 	for _, r := range a.Reasons {
 		lines = append(lines, r.Text)
-		kinds = append(kinds, string(r.Kind))
+		risks = append(risks, string(r.risk()))
 	}
 	for _, r := range a.Accepted {
 		lines = append(lines, "accepted: "+r.Text)
-		kinds = append(kinds, string(r.Kind))
+		risks = append(risks, string(r.risk()))
 	}
-	mustWait := slices.ContainsFunc(a.Reasons, func(r Reason) bool { return !r.Kind.isAcceptable() })
+	mustWait := slices.Contains(risks, string(noRisk))
 	if !a.CanStop && !mustWait {
-		lines = append(lines, "to accept this outage, add "+acceptOption+"="+strings.Join(distinct(kinds), ","))
+		what := "risk"
+		if slices.ContainsFunc(a.Reasons, Reason.isOutage) {
+			what = "outage"
+		}
+		lines = append(lines, "to accept this "+what+", add "+acceptOption+"="+strings.Join(distinct(risks), ","))
 	}
 	lines = append(lines, a.Notes...)
 	for i := range lines {

@@ -54,16 +54,20 @@ func (s *servers) update(view *clusterview.View, c *Cluster) (departed []Node) {
 	return departed
 }
 
-// isExpected goes by the members of etcd if the node has one, and otherwise by its Node and the time.
+// isExpected goes by the members of etcd if the node has one, and otherwise by its Node and the time. A node that
+// seems to be back without its agent is not expected for ever.
 func (s *knownServer) isExpected(c *Cluster, now time.Time) bool {
 	own := filter(s.Etcd, func(m Member) bool { return m.Local && m.ID != 0 })
 	working := filter(membersOf(c), member.works)
+	mayReboot := now.Sub(s.missedAt) < rebootTime
 	if len(own) == 0 || len(working) == 0 {
-		return slices.Contains(c.WithoutAgent, s.KubernetesName) || now.Sub(s.missedAt) < rebootTime
+		isMissed := slices.Contains(c.WithoutAgent, s.KubernetesName) && !slices.Contains(c.ReadyWithoutAgent, s.KubernetesName)
+		return isMissed || mayReboot
 	}
 	return slices.ContainsFunc(own, func(old Member) bool {
 		isVoter := slices.ContainsFunc(working, func(m member) bool { return slices.Contains(m.Voters, old.ID) })
 		isRenamed := slices.ContainsFunc(working, func(m member) bool { return m.Local && m.ID == old.ID })
-		return isVoter && !isRenamed
+		isAway := mayReboot || isUnreached(working, old.ID)
+		return isVoter && !isRenamed && isAway
 	})
 }

@@ -12,17 +12,23 @@ func TestWhichNodesAreExpectedBack(t *testing.T) {
 	const others = "cp-1 cp-2"
 	nothing := func(*Cluster) {}
 	takesOverMember := func(c *Cluster) { c.find("worker").Etcd = []Member{newMember("", 2, 3)} }
-	stillANode := func(c *Cluster) { c.WithoutAgent = []string{""} } // the servers of newCluster have no name in Kubernetes
+	stillANode := func(c *Cluster) { c.WithoutAgent = []string{"cp-3.example"} }
+	readyNode := func(c *Cluster) {
+		c.WithoutAgent, c.ReadyWithoutAgent = []string{"cp-3.example"}, []string{"cp-3.example"}
+	}
 	for name, test := range map[string]struct {
 		leaves        string
 		before, after edit
 		absence       time.Duration
 		isExpected    bool
 	}{
-		"a voter":                           {"cp-3", nothing, nothing, rebootTime, true},
+		"a voter":                           {"cp-3", nothing, on("cp-1", missesThird), rebootTime, true},
+		"a voter that others reach":         {"cp-3", nothing, nothing, rebootTime - 1, true},
+		"it is back without its agent":      {"cp-3", nothing, nothing, rebootTime, false},
+		"without etcd, its Node is ready":   {"cp-3", on("cp-3", noEtcd), readyNode, rebootTime, false},
 		"a worker":                          {"worker", nothing, nothing, 0, false},
 		"its member runs on another node":   {"cp-3", nothing, takesOverMember, 0, false},
-		"its member is checked from afar":   {"cp-3", nothing, on("worker", watchesAll), rebootTime, true},
+		"its member is checked from afar":   {"cp-3", nothing, on("worker", watchesAll), rebootTime - 1, true},
 		"no member works":                   {"cp-3", nothing, on(others, killed), rebootTime - 1, true},
 		"no member has worked for long":     {"cp-3", nothing, on(others, killed), rebootTime, false},
 		"its member has never responded":    {"cp-3", on("cp-3", unidentified), nothing, rebootTime - 1, true},

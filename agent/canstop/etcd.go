@@ -90,7 +90,7 @@ func (j *judgement) judgeEtcd() {
 	for _, n := range j.stopping {
 		isReported := slices.ContainsFunc(j.members, func(m member) bool { return m.node == n })
 		if n.HasEtcd && !isReported {
-			j.refuse(NoData, "%s has a member of etcd on which no agent reports", n.Name)
+			j.refuseUnless(Unchecked, NoData, "%s has a member of etcd on which no agent reports", n.Name)
 		}
 	}
 	if len(j.members) == 0 {
@@ -104,9 +104,9 @@ func (j *judgement) judgeEtcd() {
 	for _, m := range j.members {
 		switch {
 		case j.stopsMember(m) && !j.hasKnownCluster(m, clusters):
-			j.refuse(NoData, "%s has not listed the other members", m)
+			j.refuseUnless(Unchecked, NoData, "%s has not listed the other members", m)
 		case stopsAny && m.Learner && m.reporter.isCurrent() && !j.stopsMember(m):
-			j.refuse(Degraded, "%s is a learner, which does not vote yet", m)
+			j.refuseUnless(Learner, Degraded, "%s is a learner, which does not vote yet", m)
 		}
 	}
 }
@@ -129,6 +129,13 @@ func (j *judgement) reportsOf(id health.EtcdID) []member {
 }
 
 func (j *judgement) isUnreported(id health.EtcdID) bool { return len(j.reportsOf(id)) == 0 }
+
+func (j *judgement) mayBeUp(id health.EtcdID) bool { return !isUnreached(j.members, id) }
+
+// isUnreached reports whether a working member has lost its connection to this one.
+func isUnreached(members []member, id health.EtcdID) bool {
+	return slices.ContainsFunc(members, func(m member) bool { return m.works() && slices.Contains(m.Unreached, id) })
+}
 
 // votes sorts the voters of a cluster.
 type votes struct {
@@ -162,7 +169,9 @@ func (j *judgement) countVotes(c etcdCluster) (v votes) {
 }
 
 func (j *judgement) judgeCluster(c etcdCluster) {
+	const losesQuorum = "%s would lose its quorum: it needs %d of its %d members, and would keep %d"
 	v := j.countVotes(c)
+	unchecked := filter(v.unreported, j.mayBeUp)
 	isTooSmall := c.quorum() == len(c.voters) && v.stopping == 1
 	switch {
 	case v.stopping == 0 && len(v.working) > 0: // each read needs the quorum
@@ -173,8 +182,12 @@ func (j *judgement) judgeCluster(c etcdCluster) {
 		j.refuse(ControlPlaneOutage, "%s would lose its only member", c.label)
 	case isTooSmall:
 		j.refuse(ControlPlaneOutage, "%s would lose its quorum: it has only two members, and needs both", c.label)
+	case len(c.voters)-v.stopping < c.quorum():
+		j.refuse(Quorum, losesQuorum+stopFewer, c.label, c.quorum(), len(c.voters), len(v.working))
+	case len(v.working)+len(unchecked) < c.quorum():
+		j.refuse(Quorum, losesQuorum, c.label, c.quorum(), len(c.voters), len(v.working))
 	case len(v.working) < c.quorum():
-		j.refuse(Quorum, "%s would lose its quorum: it needs %d of its %d members, and would keep %d", c.label, c.quorum(), len(c.voters), len(v.working))
+		j.refuseUnless(Unchecked, Quorum, "%s may lose its quorum: it needs %d of its %d members, and is known to keep %d", c.label, c.quorum(), len(c.voters), len(v.working))
 	default:
 		j.note("%s keeps %d of its %d members, and needs %d", c.label, len(v.working), len(c.voters), c.quorum())
 	}
@@ -182,7 +195,11 @@ func (j *judgement) judgeCluster(c etcdCluster) {
 		j.refuse(Degraded, "%s %s", m, m.describeFailure())
 	}
 	for _, id := range v.unreported {
-		j.refuse(NoData, "no agent reports on member %s of %s: it is down, or its host has no agent", id, c.label)
+		if j.mayBeUp(id) {
+			j.refuseUnless(Unchecked, NoData, "no agent reports on member %s of %s: it is down, or its host has no agent", id, c.label)
+		} else {
+			j.refuse(NoData, "no agent reports on member %s of %s, and another member does not reach it", id, c.label)
+		}
 	}
 	j.judgeConnections(v.working)
 }

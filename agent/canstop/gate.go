@@ -12,6 +12,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/base/sharedcall"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
@@ -85,7 +86,7 @@ func (g *Gate) Estimate(node string) Answer {
 // lastReported returns the cluster, and the names of those of its nodes that have left the mesh.
 func (g *Gate) lastReported() (c *Cluster, departed []string) {
 	view := g.cfg.View()
-	c = &Cluster{Nodes: make([]Node, len(view.Nodes)), OtherSide: view.Partition.OtherSide, Incomplete: view.Alone}
+	c = &Cluster{Time: view.Time, Nodes: make([]Node, len(view.Nodes)), OtherSide: view.Partition.OtherSide, Incomplete: view.Alone}
 	if err := g.cfg.Ready(); err != nil {
 		c.Incomplete = err.Error()
 	}
@@ -93,6 +94,9 @@ func (g *Gate) lastReported() (c *Cluster, departed []string) {
 		c.Nodes[i] = nodeOf(&view.Nodes[i])
 		for _, f := range view.Nodes[i].Snapshot.FactsOf(health.NodeWithoutAgent) {
 			c.WithoutAgent = append(c.WithoutAgent, f.Subject)
+			if f.Value == kube.Ready.String() {
+				c.ReadyWithoutAgent = append(c.ReadyWithoutAgent, f.Subject)
+			}
 		}
 	}
 	for _, d := range view.Duplicates {
@@ -133,7 +137,7 @@ func nodesToAsk(c *Cluster, q Question) map[*Node]bool {
 		}
 	}
 	for _, isWitness := range []func(*Node) bool{
-		(*Node).servesDNS,
+		c.servesDNS,
 		func(n *Node) bool { return n.runs(fault.DNS) }, // its server may have become ready
 		func(n *Node) bool { return len(n.Etcd) > 0 },
 	} {

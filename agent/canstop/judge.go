@@ -20,13 +20,19 @@ var controlPlane = []component{
 	{fault.ControllerManager, "controller manager"},
 }
 
+// stopFewer ends a reason that neither waiting nor a repair ends.
+const stopFewer = "; stop fewer nodes at a time"
+
 // judgement is an Answer in the making.
 type judgement struct {
 	cluster  *Cluster
-	accept   []Kind
+	accept   []Risk
 	stopping []*Node
 	staying  []*Node
 	members  []member // of all clusters of etcd
+
+	stopsUnchecked bool // a node of the question has no agent, so it may be a server
+	cutsOff        bool // a node that stays would lose the API server or etcd
 
 	answer   Answer
 	notFound []string // what runs on no node with an agent
@@ -34,11 +40,13 @@ type judgement struct {
 
 // Judge answers a question from the state of the cluster.
 func Judge(c *Cluster, q Question) Answer {
-	j := &judgement{cluster: c, accept: q.Accept, members: membersOf(c), answer: Answer{Nodes: q.Nodes, Reasons: []Reason{}}}
+	j := &judgement{cluster: c, accept: slices.Clone(q.Accept), members: membersOf(c), answer: Answer{Nodes: q.Nodes, Reasons: []Reason{}}}
 	j.selectNodes(q.Nodes)
+	j.acceptSingleInstances()
 	j.judgeMesh()
 	j.judgeStoppingNodes()
 	j.judgeEtcd()
+	j.judgeUses()
 	for _, component := range controlPlane {
 		j.judgeComponent(component)
 	}
@@ -54,10 +62,17 @@ func Judge(c *Cluster, q Question) Answer {
 	return j.answer
 }
 
+// refuse adds a reason that is an outage, or that ends by waiting or with a repair.
 func (j *judgement) refuse(kind Kind, format string, args ...any) {
-	reason := Reason{Kind: kind, Text: text.Clip(fmt.Sprintf(format, args...), maxText)}
+	j.refuseUnless(noRisk, kind, format, args...)
+}
+
+// refuseUnless adds a reason that does not count if the question accepts the risk.
+func (j *judgement) refuseUnless(risk Risk, kind Kind, format string, args ...any) {
+	reason := Reason{Kind: kind, Text: text.Clip(fmt.Sprintf(format, args...), maxText), Accept: risk}
+	reason.Accept = reason.risk()
 	list := &j.answer.Reasons
-	if slices.Contains(j.accept, kind) {
+	if slices.Contains(j.accept, reason.Accept) {
 		list = &j.answer.Accepted
 	}
 	if !slices.Contains(*list, reason) {
@@ -75,7 +90,8 @@ func (j *judgement) selectNodes(names []string) {
 	for _, name := range names {
 		switch n := j.cluster.find(name); {
 		case n == nil && slices.Contains(j.cluster.WithoutAgent, name):
-			j.refuse(UnknownNode, "%s has no agent, so it is not known what runs there", name)
+			j.stopsUnchecked = true
+			j.refuseUnless(Unchecked, UnknownNode, "%s has no agent, so it is not known what runs there", name)
 		case n == nil:
 			j.refuse(UnknownNode, "no node is called %q; grapevine members lists them", name)
 		case !j.stops(n):
@@ -87,6 +103,28 @@ func (j *judgement) selectNodes(names []string) {
 			j.staying = append(j.staying, n)
 		}
 	}
+}
+
+// acceptSingleInstances accepts the outage of what only the stopping nodes run.
+func (j *judgement) acceptSingleInstances() {
+	if !slices.Contains(j.accept, SingleInstance) {
+		return
+	}
+	runsOnlyThere := func(component fault.Name) bool {
+		runs := func(n *Node) bool { return n.runs(component) }
+		return slices.ContainsFunc(j.stopping, runs) && !slices.ContainsFunc(j.staying, runs)
+	}
+	if runsOnlyThere(fault.APIServer) {
+		j.accept = append(j.accept, ControlPlaneRisk)
+	}
+	if runsOnlyThere(fault.DNS) {
+		j.accept = append(j.accept, DNSRisk)
+	}
+}
+
+// stopsServer reports whether a part of the control plane may go down.
+func (j *judgement) stopsServer() bool {
+	return j.stopsUnchecked || slices.ContainsFunc(j.members, j.stopsMember) || slices.ContainsFunc(j.stopping, (*Node).isControlPlane)
 }
 
 func (j *judgement) judgeMesh() {
@@ -107,9 +145,9 @@ func (j *judgement) judgeStoppingNodes() {
 		case n.IsDown && !n.Unchecked:
 			j.note("%s %s", n.Name, n.Silence)
 		case !n.isCurrent():
-			j.refuse(NoData, "%s %s", n.Name, n.Silence)
+			j.refuseUnless(n.silenceRisk(), NoData, "%s %s", n.Name, n.Silence)
 		case n.Unchecked:
-			j.refuse(NoData, "%s is a control plane node, but its check apiserver is off", n.Name)
+			j.refuseUnless(Unchecked, NoData, "%s is a control plane node, but its check apiserver is off", n.Name)
 		}
 	}
 }
@@ -121,13 +159,15 @@ func (j *judgement) judgeComponent(c component) {
 	staying := filter(j.staying, runs)
 	ready := filter(staying, func(n *Node) bool { return n.isCurrent() && n.Instances[c.name] })
 	switch {
-	case len(ready) > 0 && len(stopping) > 0:
+	case len(ready) > 0 && len(stopping) > 0 && !j.cutsOff:
 		j.note("the %s stays ready on %s", c.title, namesOf(ready))
 	case len(ready) > 0:
 	case len(staying) == 0 && len(stopping) == 0:
 		j.notFound = append(j.notFound, c.title)
 	case len(staying) == 0 && len(stopping) == 1:
 		j.refuse(ControlPlaneOutage, "%s has the only %s", namesOf(stopping), c.title)
+	case len(staying) == 0:
+		j.refuse(LastInstance, "no other node has a ready %s"+stopFewer, c.title)
 	case len(stopping) == 0:
 		j.refuse(LastInstance, "no %s is ready", c.title)
 	default:
@@ -138,9 +178,7 @@ func (j *judgement) judgeComponent(c component) {
 // judgeOtherServers lets a control plane node go down only while all others are in service.
 func (j *judgement) judgeOtherServers() {
 	others := filter(j.staying, (*Node).isControlPlane)
-	stopsMember := slices.ContainsFunc(j.members, j.stopsMember)
-	stopsServer := stopsMember || slices.ContainsFunc(j.stopping, (*Node).isControlPlane)
-	if !stopsServer && slices.ContainsFunc(others, (*Node).isCurrent) {
+	if !j.stopsServer() && slices.ContainsFunc(others, (*Node).isCurrent) {
 		return
 	}
 	for _, n := range others {
@@ -148,7 +186,7 @@ func (j *judgement) judgeOtherServers() {
 		case n.IsDown:
 			j.refuse(Degraded, "control plane node %s %s", n.Name, n.Silence)
 		case !n.isCurrent():
-			j.refuse(NoData, "control plane node %s %s", n.Name, n.Silence)
+			j.refuseUnless(n.silenceRisk(), NoData, "control plane node %s %s", n.Name, n.Silence)
 		default:
 			j.judgeServer(n)
 		}
@@ -156,8 +194,9 @@ func (j *judgement) judgeOtherServers() {
 }
 
 func (j *judgement) judgeServer(n *Node) {
-	if n.Maintenance != "" {
-		j.refuse(Degraded, "control plane node %s is %s", n.Name, n.Maintenance)
+	j.judgeMaintenance(n)
+	if n.NotReady && n.KubernetesName == "" { // its kubelet may not register a Node
+		j.refuseUnless(Unchecked, Degraded, "the agent of control plane node %s has not found its Node", n.Name)
 	} else if n.NotReady {
 		j.refuse(Degraded, "Kubernetes does not report control plane node %s as ready", n.Name)
 	}
@@ -165,6 +204,20 @@ func (j *judgement) judgeServer(n *Node) {
 		if n.runs(c.name) && !n.Instances[c.name] {
 			j.refuse(Degraded, "the %s on %s is not ready", c.title, n.Name)
 		}
+	}
+}
+
+func (j *judgement) judgeMaintenance(n *Node) {
+	switch {
+	case n.Maintenance == "":
+	case !n.isCordoned():
+		j.refuse(Degraded, "control plane node %s is %s", n.Name, n.Maintenance)
+	case n.CordonedSince.IsZero():
+		j.refuseUnless(Cordoned, Degraded, "control plane node %s is cordoned", n.Name)
+	case n.hasLastingCordon(j.cluster.Time):
+		j.note("%s counts as in service: it has been cordoned for more than a day", n.Name)
+	default:
+		j.refuse(Degraded, "control plane node %s is cordoned, and has been for less than a day", n.Name)
 	}
 }
 
@@ -177,7 +230,7 @@ func (j *judgement) judgeDNS() {
 		mayHaveNewServer := n.IsDown && runsElsewhere
 		return n.PodsUnknown || mayHaveNewServer
 	})
-	ready := filter(j.staying, (*Node).servesDNS)
+	ready := filter(j.staying, j.cluster.servesDNS)
 	switch {
 	case len(ready) > 0 && len(stopping) > 0:
 		j.note("cluster DNS stays ready on %s", namesOf(ready))
@@ -185,13 +238,14 @@ func (j *judgement) judgeDNS() {
 	case len(stopping) > 0:
 		j.refuse(DNSOutage, "cluster DNS runs on %s, and is ready on no other node that is in service", namesOf(stopping))
 	case len(uncertain) > 0:
-		j.refuse(NoData, "the pods of %s are not known, and no other node has a ready DNS server", namesOf(uncertain))
+		j.refuseUnless(DNSRisk, NoData, "the pods of %s are not known, and no other node has a ready DNS server", namesOf(uncertain))
 	case !runsElsewhere:
 		j.notFound = append(j.notFound, "cluster DNS")
 	}
 }
 
-func (n *Node) servesDNS() bool {
-	isInService := n.isCurrent() && n.Maintenance == "" && !n.NotReady
+func (c *Cluster) servesDNS(n *Node) bool {
+	isLeftAlone := n.Maintenance == "" || n.hasLastingCordon(c.Time)
+	isInService := n.isCurrent() && isLeftAlone && !n.NotReady
 	return isInService && n.Instances[fault.DNS] && !n.PodsUnknown
 }

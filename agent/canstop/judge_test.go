@@ -5,24 +5,30 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
+var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
 // newCluster has healthy servers cp-1 and so on, each with a member of etcd, and the workers dns-1, dns-2 and worker.
 func newCluster(servers int) *Cluster {
-	c := &Cluster{}
+	c := &Cluster{Time: now}
 	for i := range servers {
 		n := Node{Name: fmt.Sprintf("cp-%d", i+1), Host: fmt.Sprintf("10.0.0.%d", i+1), IsServer: true, HasEtcd: true}
+		n.KubernetesName = n.Name + ".example"
 		n.Instances = map[fault.Name]bool{fault.APIServer: true, fault.Scheduler: true, fault.ControllerManager: true}
 		n.Etcd = []Member{newMember(health.MainEtcd, i, servers)}
+		uses(health.KubeletClient, n.Host)(&n)
 		c.Nodes = append(c.Nodes, n)
 	}
 	for _, name := range []string{"dns-1", "dns-2"} {
 		c.Nodes = append(c.Nodes, Node{Name: name, State: State{Instances: map[fault.Name]bool{fault.DNS: true}}})
 	}
 	c.Nodes = append(c.Nodes, Node{Name: "worker", KubernetesName: "worker.example"})
+	uses(health.KubeletClient, health.AllServers)(c.find("worker"))
 	return c
 }
 
@@ -55,14 +61,26 @@ func without(name string) edit {
 
 func down(n *Node)         { n.IsDown, n.Silence = true, "is down" }
 func hangs(n *Node)        { n.Silence = "cannot be asked" }
-func cordoned(n *Node)     { n.Maintenance = "cordoned" }
+func cordoned(n *Node)     { cordonedFor(lastingCordon - 1)(n) }
+func missesThird(n *Node)  { n.Etcd[0].Unreached = []health.EtcdID{3} }
 func killed(n *Node)       { n.Etcd[0].Responds, n.Etcd[0].Reads = false, false }
 func unidentified(n *Node) { n.Etcd[0].EtcdState = health.EtcdState{Local: true} }
 func noEtcd(n *Node)       { n.Etcd, n.HasEtcd = nil, false }
 func noComponents(n *Node) { n.Instances = nil }
-func oldAgent(n *Node)     { n.State, n.Unchecked, n.Silence = State{}, true, "is too old" }
+func oldAgent(n *Node) {
+	*n = Node{Name: n.Name, Unchecked: true, IsTooOld: true, Silence: "is too old"}
+}
 func learner(n *Node) {
 	n.Etcd = []Member{{EtcdState: health.EtcdState{ID: 9, Name: "new", Local: true, Learner: true, Responds: true}}}
+}
+
+func cordonedFor(age time.Duration) func(*Node) {
+	return func(n *Node) { n.Maintenance, n.CordonedSince = "cordoned", now.Add(-age) }
+}
+
+// uses gives a node one client, whose endpoint leads to some hosts.
+func uses(client health.Client, hosts ...string) func(*Node) {
+	return func(n *Node) { n.Uses = []health.Use{{Client: client, Endpoint: "endpoint:1", Hosts: hosts}} }
 }
 
 func broken(component fault.Name) func(*Node) {
@@ -116,7 +134,7 @@ func TestJudge(t *testing.T) {
 		"two are unidentified":        {5, []edit{on("cp-1 cp-2", unidentified)}, "cp-1", "no-data", "no agent reports"},
 		"all are unidentified":        {3, []edit{on(all, unidentified)}, "cp-1", "no-data", "has not listed"},
 		"catching up":                 {3, []edit{on("cp-2", func(n *Node) { n.Etcd[0].CatchingUp = true })}, "cp-1", "degraded quorum", "is catching up"},
-		"peers are not connected":     {3, []edit{on("cp-2", func(n *Node) { n.Etcd[0].Unreached = []health.EtcdID{3} })}, "cp-1", "degraded", "does not reach e3"},
+		"peers are not connected":     {3, []edit{on("cp-2", missesThird)}, "cp-1", "degraded", "does not reach e3"},
 		"a peer does not reach it":    {3, []edit{on("cp-2", func(n *Node) { n.Etcd[0].Unreached = []health.EtcdID{1} })}, "cp-1", yes, ""},
 		"a member has its own list":   {3, []edit{on("cp-2", func(n *Node) { n.Etcd[0].Voters = []health.EtcdID{2} })}, "cp-1", "degraded quorum", "lists other members"},
 		"a learner has no vote":       {2, []edit{on("worker", learner)}, "cp-1", "control-plane-outage degraded", "is a learner"},
@@ -171,8 +189,8 @@ func TestJudge(t *testing.T) {
 			if answer.CanStop != (test.kinds == yes) || kindsOf(answer) != test.kinds || !strings.Contains(details, test.text) {
 				t.Errorf("%s (%s)\n%s\nwant %q with %q", answer.Headline(), kindsOf(answer), details, test.kinds, test.text)
 			}
-			q.Accept = []Kind{ControlPlaneOutage, DNSOutage}
-			want := test.kinds == yes || Kind(test.kinds).isAcceptable()
+			q.Accept = []Risk{ControlPlaneRisk, DNSRisk}
+			want := test.kinds == yes || Reason{Kind: Kind(test.kinds)}.isOutage() || strings.HasSuffix(details, "=dns-outage")
 			if got := Judge(c, q); got.CanStop != want {
 				t.Errorf("with accepted outages: %+v", got)
 			}
@@ -183,7 +201,7 @@ func TestJudge(t *testing.T) {
 func TestParseQuestion(t *testing.T) {
 	for _, nodes := range [][]string{{"b,a", "b"}, {"a, b"}, {"a b"}, {"a", ",", "b"}, {"a # first", "b"}, {"node/a\r\nnode/b\n", "a"}} {
 		q, err := ParseQuestion(nodes, []string{"dns-outage, control-plane-outage"})
-		if err != nil || !slices.Equal(q.Nodes, []string{"a", "b"}) || !slices.Equal(q.Accept, []Kind{ControlPlaneOutage, DNSOutage}) {
+		if err != nil || !slices.Equal(q.Nodes, []string{"a", "b"}) || !slices.Equal(q.Accept, []Risk{ControlPlaneRisk, DNSRisk}) {
 			t.Errorf("%q: got %v, %v", nodes, q, err)
 		}
 	}

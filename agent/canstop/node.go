@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"net"
 	"slices"
+	"strings"
+	"time"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -19,9 +22,10 @@ type State struct {
 	Instances map[fault.Name]bool `json:"instances,omitempty"` // by component: whether it is ready
 	Etcd      []Member            `json:"etcd,omitempty"`      // the members that it checks
 
-	Maintenance string `json:"maintenance,omitempty"`  // such as "cordoned"
-	NotReady    bool   `json:"not_ready,omitempty"`    // its Node is not ready, or cannot be read
-	PodsUnknown bool   `json:"pods_unknown,omitempty"` // its pods cannot be listed
+	Maintenance   string    `json:"maintenance,omitempty"`   // such as "cordoned"
+	CordonedSince time.Time `json:"cordoned_since,omitzero"` // zero if it is not known
+	NotReady      bool      `json:"not_ready,omitempty"`     // its Node is not ready, or cannot be read
+	PodsUnknown   bool      `json:"pods_unknown,omitempty"`  // its pods cannot be listed
 
 	// Departed are the control plane nodes that it has seen leave the mesh. An agent that has started since does not know them.
 	Departed []string `json:"departed,omitempty"`
@@ -43,6 +47,9 @@ func stateOf(snapshot *health.Snapshot) (s State) {
 	}
 	for _, state := range health.EtcdStates(snapshot.FactsOf(health.EtcdStateFact)) {
 		s.Etcd = append(s.Etcd, Member{EtcdState: state, Address: state.Endpoint})
+	}
+	for _, f := range snapshot.FactsOf(health.CordonedSince) {
+		s.CordonedSince = f.Time()
 	}
 	nodeStatus := snapshot.StatusOf(health.NodeResult)
 	s.NotReady = nodeStatus == health.Critical || nodeStatus == health.Unknown
@@ -89,6 +96,9 @@ type Node struct {
 	KubernetesName string // empty if it is not known
 	Host           string // its IP address in the mesh
 
+	Addresses []string     // that its Node has, and that its API server advertises
+	Uses      []health.Use // empty if its agent has version 0.3.0 or older
+
 	// Silence says why State is not current, and continues the name: "is down". It is empty if State is current.
 	Silence string
 	IsDown  bool // the mesh has lost it, or it has left
@@ -96,6 +106,7 @@ type Node struct {
 	IsServer  bool // its files are those of a control plane node
 	HasEtcd   bool // its files or processes are those of a member of etcd
 	Unchecked bool // no check tells which parts of the control plane it runs
+	IsTooOld  bool // its agent cannot be asked for its State
 }
 
 // nodeOf returns a node as it has last reported.
@@ -112,6 +123,10 @@ func nodeOf(v *clusterview.Node) Node {
 	}
 	n.Host, _, _ = net.SplitHostPort(v.Member.Gossip)
 	n.Maintenance = v.Member.Maintenance
+	n.Uses = health.UsesOf(snapshot)
+	for _, f := range snapshot.FactsOf(health.Addresses) {
+		n.Addresses = append(n.Addresses, strings.Fields(f.Value)...)
+	}
 	switch {
 	case snapshot == nil:
 		n.Silence = "has never sent data"
@@ -119,6 +134,7 @@ func nodeOf(v *clusterview.Node) Node {
 		return n
 	case snapshot.Facts == nil:
 		n.Silence = "has not reported what it runs, which agents of version 0.2.0 and older cannot"
+		n.IsTooOld = true
 		n.Unchecked = n.IsServer || v.Runs("etcd") || v.Runs("scheduler")
 	case n.IsServer:
 		n.Unchecked = !n.HasEtcd && !v.Runs("apiserver")
@@ -131,6 +147,24 @@ func nodeOf(v *clusterview.Node) Node {
 
 func (n *Node) isCurrent() bool { return n.Silence == "" }
 
+// silenceRisk returns what accepts that the State is not current.
+func (n *Node) silenceRisk() Risk {
+	if n.IsTooOld {
+		return Unchecked
+	}
+	return noRisk
+}
+
+// lastingCordon is the age from which a cordon announces no maintenance. Some installers cordon the control plane for
+// good, to keep applications away.
+const lastingCordon = 24 * time.Hour
+
+func (n *Node) isCordoned() bool { return n.Maintenance == string(check.Cordoned) }
+
+func (n *Node) hasLastingCordon(now time.Time) bool {
+	return n.isCordoned() && !n.CordonedSince.IsZero() && now.Sub(n.CordonedSince) >= lastingCordon
+}
+
 // isControlPlane does not go by IsServer, which is also true of a worker with a copy of the administrator's kubeconfig.
 func (n *Node) isControlPlane() bool {
 	hasComponent := slices.ContainsFunc(controlPlane, func(c component) bool { return n.runs(c.name) })
@@ -140,11 +174,13 @@ func (n *Node) isControlPlane() bool {
 
 // Cluster is all that Judge knows.
 type Cluster struct {
-	Nodes        []Node
-	WithoutAgent []string // some Nodes of Kubernetes that have no agent
-	Duplicates   []string // names that several agents have
-	OtherSide    []string // of a partition
-	Incomplete   string   // why Nodes may lack some; empty if it has all
+	Time              time.Time
+	Nodes             []Node
+	WithoutAgent      []string // some Nodes of Kubernetes that have no agent
+	ReadyWithoutAgent []string // those of them that are ready
+	Duplicates        []string // names that several agents have
+	OtherSide         []string // of a partition
+	Incomplete        string   // why Nodes may lack some; empty if it has all
 }
 
 // find returns the node with a name in the mesh or else in Kubernetes, or nil.

@@ -47,20 +47,23 @@ func TestNodeFromFacts(t *testing.T) {
 	with := func(checks string, facts ...health.Fact) *health.Snapshot {
 		return &health.Snapshot{Facts: append(health.Facts{{Name: health.Checks, Value: checks}}, facts...).Sorted()}
 	}
+	use := health.Use{Client: health.EtcdClient, Purpose: health.EventsEtcd, Endpoint: "etcd:2379", Hosts: []string{"10.0.0.2", "fd00::2"}}
 	const tooOld = "has not reported what it runs, which agents of version 0.2.0 and older cannot"
 	for name, test := range map[string]struct {
 		snapshot *health.Snapshot
 		want     Node
 	}{
-		"no data":                 {nil, Node{Silence: "has never sent data", Unchecked: true}},
-		"worker":                  {with("kubelet", health.Fact{Name: health.KubernetesNode, Value: "n.example"}), Node{KubernetesName: "n.example"}},
-		"server":                  {with("apiserver kubelet", server), Node{IsServer: true}},
+		"no data": {nil, Node{Silence: "has never sent data", Unchecked: true}},
+		"worker":  {with("kubelet", health.Fact{Name: health.KubernetesNode, Value: "n.example"}), Node{KubernetesName: "n.example"}},
+		"server":  {with("apiserver kubelet", server), Node{IsServer: true}},
+		"addresses, uses and a cordon": {with("kubelet", use.Fact(), health.Fact{Name: health.Addresses, Value: "10.0.0.1 fd00::1"}, health.Fact{Name: health.CordonedSince, Value: health.TimeValue(now)}),
+			Node{Uses: []health.Use{use}, Addresses: []string{"10.0.0.1", "fd00::1"}, State: State{CordonedSince: now}}},
 		"host of etcd":            {with("etcd", server, member), Node{IsServer: true, HasEtcd: true}},
 		"server without checks":   {with("kubelet", server), Node{IsServer: true, Unchecked: true}},
-		"worker, 0.2.0":           {withGauge("grapevine_check_status", "check", "kubelet"), Node{Silence: tooOld}},
-		"server, 0.2.0":           {withGauge(health.InstallationGauge, "role", "server"), Node{Silence: tooOld, IsServer: true, Unchecked: true}},
-		"checks etcd, 0.1.0":      {withGauge("grapevine_check_status", "check", "etcd"), Node{Silence: tooOld, Unchecked: true}},
-		"checks scheduler, 0.1.0": {withGauge("grapevine_check_status", "check", "scheduler"), Node{Silence: tooOld, Unchecked: true}},
+		"worker, 0.2.0":           {withGauge("grapevine_check_status", "check", "kubelet"), Node{Silence: tooOld, IsTooOld: true}},
+		"server, 0.2.0":           {withGauge(health.InstallationGauge, "role", "server"), Node{Silence: tooOld, IsTooOld: true, IsServer: true, Unchecked: true}},
+		"checks etcd, 0.1.0":      {withGauge("grapevine_check_status", "check", "etcd"), Node{Silence: tooOld, IsTooOld: true, Unchecked: true}},
+		"checks scheduler, 0.1.0": {withGauge("grapevine_check_status", "check", "scheduler"), Node{Silence: tooOld, IsTooOld: true, Unchecked: true}},
 	} {
 		if diff := cmp.Diff(test.want, nodeOf(&clusterview.Node{Up: true, Snapshot: test.snapshot})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,9 +50,8 @@ Exits 0 yes, 1 no, 3 if no agent answers.`,
 	o.addFlags(cmd)
 	o.output.addFlags(cmd, "json")
 	valueFlag(cmd.Flags(), &o.wait, parseDuration, "wait", "", "Wait for a yes, at most for a time such as 15m.")
-	outages := []string{string(canstop.ControlPlaneOutage), string(canstop.DNSOutage)}
-	cmd.Flags().StringSliceVar(&o.accept, "accept", nil, "Accept an `OUTAGE` that a small cluster cannot avoid: "+strings.Join(outages, ", ")+".")
-	completeFlag(cmd, "accept", completeWords(outages))
+	cmd.Flags().StringSliceVar(&o.accept, "accept", nil, "Accept a `RISK` that waiting does not end: "+strings.Join(canstop.Risks(), ", ")+".")
+	completeFlag(cmd, "accept", completeWords(canstop.Risks()))
 	return cmd
 }
 
@@ -99,22 +99,22 @@ func (o *canStopOptions) asksOwnAgent() bool {
 // awaitYes asks until the answer is yes or the time is over. stderr gets a line for each new reason to wait.
 func (o *canStopOptions) awaitYes(ctx context.Context, stderr io.Writer) (canstop.Answer, error) {
 	deadline := time.Now().Add(o.wait)
-	lastReason := ""
+	var lastReasons []string
 	for {
 		answer, err := o.read(ctx)
 		if answer.CanStop || !time.Now().Before(deadline) {
 			return answer, err
 		}
-		var reason string
+		reasons := answer.Details("--accept")
 		if err != nil {
-			reason = err.Error()
-		} else {
-			reason = answer.Reasons[0].Text
+			reasons = []string{err.Error()}
 		}
-		if reason != lastReason {
-			fmt.Fprintf(stderr, "grapevine: waiting: %s\n", text.Clip(reason, maxText))
-			lastReason = reason
+		for _, reason := range reasons {
+			if !slices.Contains(lastReasons, reason) {
+				fmt.Fprintf(stderr, "grapevine: waiting: %s\n", text.Clip(reason, maxText))
+			}
 		}
+		lastReasons = reasons
 		if !wake.Sleep(ctx, min(pause, time.Until(deadline))) {
 			return answer, err
 		}

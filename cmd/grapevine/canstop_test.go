@@ -16,7 +16,7 @@ func TestCanStop(t *testing.T) {
 	no := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusServiceUnavailable)
-		_ = json.NewEncoder(w).Encode(canstop.Answer{Nodes: []string{"n1"}, Reasons: []canstop.Reason{{Kind: canstop.Degraded, Text: "n2 is cordoned"}}})
+		_ = json.NewEncoder(w).Encode(canstop.Answer{Nodes: []string{"n1"}, Reasons: []canstop.Reason{{Kind: canstop.Degraded, Text: "n2 is cordoned"}, {Kind: canstop.Degraded, Text: "n3 is down"}}})
 	}))
 	t.Cleanup(no.Close)
 	for name, test := range map[string]struct {
@@ -27,6 +27,7 @@ func TestCanStop(t *testing.T) {
 		"yes":                     {[]string{"--url", yes}, 0, "YES: n1"},
 		"a no is final":           {[]string{"n1", "--url", no.URL, "--url", yes}, 1, "- n2 is cordoned"},
 		"the time is over":        {[]string{"--url", no.URL, "--wait=1ms", "-o", "json"}, 1, `"can_stop": false`},
+		"it logs why it waits":    {[]string{"--url", no.URL, "--wait=1s"}, 1, "grapevine: waiting: n3 is down"},
 		"a dead agent is skipped": {[]string{"n1", "--url", reserveClosedPort(t), "--url", yes}, 0, "YES"},
 		"which node is not clear": {[]string{"--url", yes, "--url", no.URL}, 3, "name the nodes"},
 		"another program":         {[]string{"--url", startFakeAgent(t, web.CanStopPath, struct{}{})}, 3, "neither yes nor no"},

@@ -5,6 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
@@ -34,6 +36,21 @@ func watchCordon(api *kube.Client, nodeName string, runNow func()) *cordonWatch 
 	}
 	w.close = api.WatchNode(nodeName, changed, deleted).Close
 	return w
+}
+
+// reportCordon reports that the node is cordoned, and since when. A removal is news however old the cordon is.
+func reportCordon(r *check.Report, node *corev1.Node) {
+	if isCordoned(node) {
+		r.State(check.Cordoned)
+	}
+	if kube.IsMarkedForRemoval(node) {
+		return
+	}
+	for _, taint := range node.Spec.Taints {
+		if taint.Key == corev1.TaintNodeUnschedulable && taint.TimeAdded != nil {
+			r.Fact(health.CordonedSince, "", health.TimeValue(taint.TimeAdded.Time))
+		}
+	}
 }
 
 // isCordoned reports whether a node is cordoned, or is marked for removal, which counts as the same.

@@ -273,6 +273,35 @@ func TestConditions(t *testing.T) {
 	}
 }
 
+func TestFactsForMaintenance(t *testing.T) {
+	added := metav1.Date(2025, 3, 1, 12, 0, 0, 0, time.UTC)
+	cordon := corev1.Taint{Key: corev1.TaintNodeUnschedulable, TimeAdded: &added}
+	for name, c := range map[string]struct {
+		taints []corev1.Taint
+		since  string
+	}{
+		"cordoned":         {[]corev1.Taint{cordon}, "2025-03-01T12:00:00Z"},
+		"without a time":   {[]corev1.Taint{{Key: cordon.Key}, {Key: "other", TimeAdded: &added}}, ""},
+		"and then removed": {[]corev1.Taint{cordon, {Key: "ToBeDeletedByClusterAutoscaler"}}, ""},
+	} {
+		node := corev1.Node{Spec: corev1.NodeSpec{Unschedulable: true, Taints: c.taints}}
+		node.Status.Addresses = []corev1.NodeAddress{
+			{Type: corev1.NodeInternalIP, Address: "fd00::1"}, {Type: corev1.NodeHostName, Address: "n1"}, {Type: corev1.NodeExternalIP, Address: "203.0.113.1"},
+		}
+		got := checktest.Of(func(_ context.Context, r *check.Report) error {
+			(&checker{node: node}).exportNode(r)
+			return nil
+		}, time.Minute).Run(t)
+		values := map[health.FactName]string{}
+		for _, f := range got.Facts {
+			values[f.Name] = f.Value
+		}
+		if values[health.CordonedSince] != c.since || values[health.Addresses] != "fd00::1 203.0.113.1" {
+			t.Errorf("%s: facts %v", name, got.Facts)
+		}
+	}
+}
+
 func TestConditionMetrics(t *testing.T) {
 	node := newNode(time.Now())
 	node.Status.Conditions = append(node.Status.Conditions,

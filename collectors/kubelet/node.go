@@ -105,9 +105,8 @@ func (c *checker) exportNode(r *check.Report) {
 	unschedulable.Bool(r, c.node.Spec.Unschedulable)
 	r.Fact(health.KubernetesNode, "", c.nodeName)
 	reportSetup(r, &c.node)
-	if isCordoned(&c.node) {
-		r.State(check.Cordoned)
-	}
+	reportAddresses(r, &c.node)
+	reportCordon(r, &c.node)
 	for _, condition := range c.node.Status.Conditions {
 		conditions.Set(r, conditionValue(condition.Status), text.Clip(string(condition.Type), 60))
 		if condition.Type != corev1.NodeReady || condition.Status != corev1.ConditionFalse {
@@ -119,6 +118,19 @@ func (c *checker) exportNode(r *check.Report) {
 		} else if strings.Contains(condition.Message, networkMissing) && age < joining {
 			r.State(check.Starting)
 		}
+	}
+}
+
+// reportAddresses leaves out names: whoever uses one resolves it.
+func reportAddresses(r *check.Report, node *corev1.Node) {
+	var addresses []string
+	for _, address := range node.Status.Addresses {
+		if address.Type == corev1.NodeInternalIP || address.Type == corev1.NodeExternalIP {
+			addresses = append(addresses, address.Address)
+		}
+	}
+	if len(addresses) > 0 {
+		r.Fact(health.Addresses, "node", strings.Join(addresses, " "))
 	}
 }
 

@@ -26,6 +26,13 @@ const (
 	PodsOnly FactName = "pods-only" // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
 )
 
+// The facts that tell which nodes may go down.
+const (
+	Uses          FactName = "uses"           // by Client: a Use
+	Addresses     FactName = "addresses"      // by where they were found: addresses of this node, separated by spaces
+	CordonedSince FactName = "cordoned-since" // a time; absent if the Node does not tell it, or is being removed
+)
+
 // The facts about the Nodes of Kubernetes. Only the agent that compares them with the mesh has the last three.
 const (
 	KubernetesNode    FactName = "kubernetes-node"     // the name of this host's Node, once the API server has returned it

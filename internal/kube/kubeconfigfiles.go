@@ -41,6 +41,16 @@ func (s source) readKubeconfigs() (*clientcmdapi.Config, error) {
 	return merged, nil
 }
 
+// ServerIn returns the URL in the current context of a kubeconfig of the node, and "" if it has none.
+func ServerIn(files nodefiles.Files, kubeconfig string) string {
+	config, err := source{files: files, kubeconfigs: []string{kubeconfig}}.readKubeconfigs()
+	if err != nil {
+		return ""
+	}
+	current := cmp.Or(config.Contexts[config.CurrentContext], clientcmdapi.NewContext())
+	return cmp.Or(config.Clusters[current.Cluster], clientcmdapi.NewCluster()).Server
+}
+
 func addMissing[T any](to, from map[string]T) {
 	for name, value := range from {
 		if _, isTaken := to[name]; !isTaken {

@@ -98,7 +98,7 @@ func (f Files) EtcdMembers() []EtcdMember {
 	if len(starts) == 0 {
 		return nil
 	}
-	servers := f.etcdServers()
+	servers := f.EtcdServers()
 	var members []EtcdMember
 	for i := range starts {
 		m := f.describeMember(&starts[i])

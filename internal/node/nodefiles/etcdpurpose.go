@@ -12,8 +12,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
-// etcdServers returns the purpose of each endpoint that the API server of this node uses, by host:port.
-func (f Files) etcdServers() map[string]health.EtcdPurpose {
+// EtcdServers returns the purpose of each endpoint that the API server of this node uses, by host:port.
+func (f Files) EtcdServers() map[string]health.EtcdPurpose {
 	apiServer, _ := f.StaticPod("kube-apiserver") // without it there are no flags
 	servers := make(map[string]health.EtcdPurpose)
 	overrides := strings.Split(apiServer.Flags["etcd-servers-overrides"], ",") // each as GROUP/RESOURCE#URL;URL
@@ -33,7 +33,7 @@ func (f Files) etcdServers() map[string]health.EtcdPurpose {
 
 // EtcdServerFacts tell the nodes that run only etcd what the API server of this node uses their members for.
 func (f Files) EtcdServerFacts() (facts health.Facts) {
-	for host, purpose := range f.etcdServers() {
+	for host, purpose := range f.EtcdServers() {
 		if !hostaddr.IsLoopback(host) {
 			facts = append(facts, health.Fact{Name: health.EtcdServers, Subject: host, Value: string(purpose)})
 		}
