@@ -20,7 +20,7 @@ metadata:
   labels: {app.kubernetes.io/name: grapevine-probe}
 spec:
   selector: {matchLabels: {app.kubernetes.io/name: grapevine-probe}}
-  # Nothing depends on these pods, so neither a rollout nor helm --wait has to wait for a broken node.
+  # Nothing depends on these pods, so a rollout does not have to wait for a node that is broken or full.
   updateStrategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 100%}}
   template:
     metadata:
