@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
@@ -51,6 +53,11 @@ func TestLogReplacesEvents(t *testing.T) {
 			s.now = s.now.Add(longestMount)
 			s.log(failedMount("p0", "config", `configmap "a" not found`))
 		}},
+		"events make the log needless": {"", func(s *scene) {
+			s.addClaims(1)
+			s.event("Scheduled", "")
+			s.log(failedMount("p0", "pv", refusedMount))
+		}},
 		"an event is newer": {"", func(s *scene) {
 			s.addClaims(1)
 			s.log(failedMount("p0", "pv", refusedMount))
@@ -79,7 +86,10 @@ type cluster struct {
 	known, recent []string // the nodes that wait for a turn
 }
 
-const runInterval = 10 * time.Second
+const (
+	runInterval = 10 * time.Second
+	maxRequests = 10 // in a run of all nodes, if each has one pod
+)
 
 func (c *cluster) View() clusterview.View     { return c.view }
 func (c *cluster) Candidates(string) []string { return c.known }
@@ -126,18 +136,41 @@ func (c *cluster) run() (requests, critical int) {
 }
 
 func TestLimitForTheWholeCluster(t *testing.T) {
-	const size, limit = 1000, 10
+	const size = 1000
 	for faulty, latestRun := range map[int]int{1: 3, 30: 3, size: 1} {
 		c := newCluster(t, size, faulty)
 		var requests, critical int
 		for run := 1; run <= 6; run++ {
 			requests, critical = c.run()
-			if requests > limit || (run >= latestRun && critical == 0) {
+			if requests > maxRequests || (run >= latestRun && critical == 0) {
 				t.Errorf("%d faulty nodes, run %d: %d requests, %d critical nodes", faulty, run, requests, critical)
 			}
 		}
-		if faulty == size && critical <= 2*limit {
+		if faulty == size && critical <= 2*maxRequests {
 			t.Errorf("only %d nodes have had a turn", critical)
+		}
+	}
+}
+
+func TestNodesThatAreDownTakeNoTurn(t *testing.T) {
+	c := newCluster(t, 1000, 1)
+	for i := 1; i < len(c.view.Nodes); i++ {
+		c.view.Nodes[i].Up = false
+	}
+	if _, critical := c.run(); critical != 1 {
+		t.Error("the only node that is up has not asked")
+	}
+}
+
+func TestLimitHoldsInTheNextOutage(t *testing.T) {
+	c := newCluster(t, 100, 100)
+	pods := c.nodes[0].pods
+	for _, waiting := range [][]*corev1.Pod{pods, nil, nil, pods} {
+		for _, s := range c.nodes {
+			s.pods = waiting
+		}
+		if requests, _ := c.run(); requests > maxRequests {
+			t.Errorf("%d requests", requests)
 		}
 	}
 }

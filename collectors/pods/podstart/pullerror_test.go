@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 // The errors have the forms that the runtimes print.
@@ -97,6 +99,7 @@ func TestPullsOfOneTeam(t *testing.T) {
 		}},
 		"a registry on the developer's machine": {"warning registry", func(s *scene) { s.addPull("localhost:5000/a", isRefusedText) }},
 		"an address refuses":                    {"warning registry", func(s *scene) { s.addPull("192.0.2.1:5000/a", isRefusedText) }},
+		"an address of IPv6 refuses":            {"warning registry", func(s *scene) { s.addPull("[2001:db8::1]:5000/a", isRefusedText) }},
 		"the last running pod is replaced": {"critical registry", func(s *scene) {
 			s.add("", fmt.Sprintf(`"containerStatuses": [{"image": "r.example/a:1", "imageID": "r.example/a@sha256:%064d"}]`, 0))
 			s.expect("")
@@ -104,6 +107,17 @@ func TestPullsOfOneTeam(t *testing.T) {
 			s.addPull("r.example/a:2", noAnswer)
 		}},
 	}.run(t)
+}
+
+func TestWorstRegistriesAreReported(t *testing.T) {
+	s := newScene(t)
+	for i := range maxGroups {
+		s.addPull(fmt.Sprint("a.example:500", i, "/web"), "500 Internal Server Error")
+	}
+	s.addPull("z.example/web", "503 Service Unavailable")
+	if got := s.statuses(); got["z.example"] != health.Critical || len(got) != 1+maxGroups {
+		t.Error(got)
+	}
 }
 
 func TestFindMirrors(t *testing.T) {

@@ -87,7 +87,7 @@ func judgeHost(pods group, hasWorked bool) (status health.Status, blocked group)
 	// containerd 2 reports "not found" of a mirror even if the registry does not answer.
 	hidden := pods.filter(func(p *waitingPod) bool { return p.pull.symptom == notFound && p.pull.hasMirror })
 	switch {
-	case status != health.Critical && denied.isWidespread():
+	case denied.isWidespread():
 		return health.Critical, denied
 	case status == health.OK && hidden.isWidespread():
 		return health.Warning, hidden

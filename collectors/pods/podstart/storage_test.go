@@ -2,10 +2,13 @@ package podstart
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 var storageCases = cases{
@@ -116,6 +119,21 @@ var storageCases = cases{
 		s.addClaims(1)
 		s.objects["/events?"] = "no answer"
 		s.now = s.now.Add(usualMount)
+	}},
+	"the driver registers, and the pod then waits for its own sandbox": {"", func(s *scene) {
+		s.addClaims(1)
+		s.pods[0].Spec.HostUsers = new(false)
+		s.objects["/csinodes/"] = "{}"
+		s.expect("critical pod-storage")
+		try.Must(s.t, os.MkdirAll(s.Files.Path("/var/log/pods/shop_p0_p0"), 0o700))
+		s.now = s.now.Add(time.Hour)
+	}},
+	"a second namespace behind many applications": {"critical pod-storage", func(s *scene) {
+		for range 2 * maxInquiries {
+			s.add(`"volumes": [{"name": "data", "nfs": {"server": "a"}}]`, isCreated)
+		}
+		s.pods[len(s.pods)-1].Namespace = "blog"
+		s.event(mountFailed, `volume "data": no`)
 	}},
 	"a second application behind many replicas": {"critical pod-storage", func(s *scene) {
 		s.addClaims(2 * maxInquiries)
