@@ -2,7 +2,9 @@ package overlay
 
 import (
 	"errors"
+	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/peerprobe"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/netsim"
 	"github.com/grapevine-mesh/grapevine/test/try"
@@ -106,6 +109,7 @@ func TestProbePods(t *testing.T) {
 	if facts := c.Run(t).Facts; len(facts) != 1 || facts[0].Name != health.Untested {
 		t.Errorf("facts without probe pods: %v", facts)
 	}
+	var pods []*probepod.Pod
 	for i := 1; i <= 3; i++ {
 		addr, err := h.AddPod(i)
 		if err != nil {
@@ -113,6 +117,7 @@ func TestProbePods(t *testing.T) {
 		}
 		pod, socket := checktest.ProbePod(t, addr, h.Host(i).PodSockets(addr))
 		checktest.Respond(t, h.Host(i), pod)
+		pods = append(pods, pod)
 		if i == 1 {
 			c.ProbePod = socket
 		} else {
@@ -139,6 +144,8 @@ func TestProbePods(t *testing.T) {
 		heal()
 	}
 
+	testIsolatedPod(t, h, c, pods)
+
 	t.Log("the node needs no address in the pod network while its pods work")
 	try.Must(t, n1.IP("address", "add", "192.0.2.1/32", "dev", "lo"))
 	s.Interface = "lo"
@@ -156,6 +163,59 @@ func TestProbePods(t *testing.T) {
 	heal()
 	dropPackets(t, h.Host(3), "input", "ip saddr 10.244.0.0/16")
 	c.Until(t, "n3 is not tested", func(s checktest.Seen) bool { return s.Verdict("n3").Subject == "" })
+}
+
+// testIsolatedPod tells a network that drops the packets of all pods from policies. The nodes have no addresses in the
+// pod network, and the agent starts while the packets are lost.
+func testIsolatedPod(t *testing.T, h *netsim.Network, running *checktest.Remote, pods []*probepod.Pod) {
+	n1 := h.Host(1)
+	start := func() *checktest.Remote {
+		s := quickSettings()
+		s.AnswerTimeout = 400 * time.Millisecond
+		s.Interface = "lo"
+		c := &checktest.Remote{Node: n1.Name, Settings: s, Mesh: running.Mesh, ProbePod: running.ProbePod}
+		c.Facts = health.Facts{{Name: health.ProbesLeave, Value: "true"}}
+		c.Start(t, n1.Command)
+		return c
+	}
+	isWatching := func(s checktest.Seen) bool { return slices.Equal(s.Unchanged, []string{"n2", "n3"}) }
+	hasDecided := func(s checktest.Seen) bool {
+		return !isWatching(s) && strings.Contains(s.Verdict("n1").Reason, "probe pod")
+	}
+
+	for policy, match := range map[string]string{"egress": "ip saddr 10.244.1.11", "ingress": "ip daddr 10.244.1.11"} {
+		t.Log("a policy denies", policy)
+		heals := []func(){dropPackets(t, n1, "forward", match)}
+		for _, peer := range []*netsim.Host{h.Host(2), h.Host(3)} {
+			heals = append(heals, dropPackets(t, peer, "forward", "ip saddr 10.244.1.11"))
+		}
+		c := start()
+		c.Until(t, "the probes are watched", isWatching)
+		if policy == "ingress" {
+			conn, err := (&net.Dialer{Control: pods[1].Control}).Dial("udp4", "10.244.1.11:7998")
+			try.Must(t, err)
+			_, err = conn.Write([]byte("probe"))
+			try.Must(t, err, conn.Close())
+		}
+		c.Until(t, "the policy is recognized", hasDecided).Expect("n1", health.Unknown, "reaches no other")
+		if got := c.Run(t); isWatching(got) {
+			t.Error("the watch has no pause")
+		}
+		for _, heal := range heals {
+			heal()
+		}
+	}
+
+	t.Log("the network drops the packets")
+	h.DropOverlay(1, 0)
+	c := start()
+	got := c.Await(t, "n1", health.Critical, "reaches 0 of 2 nodes: the packets of its probe pod leave the node")
+	if form := got.Verdict("n1").Form; form != fault.BetweenNodes || !slices.Contains(got.Facts, c.Facts[0]) {
+		t.Errorf("form %q, facts %v", form, got.Facts)
+	}
+	c.Facts = health.Facts{}
+	c.Run(t).Expect("n1", health.Unknown, "reaches no other")
+	h.Heal()
 }
 
 func TestSettings(t *testing.T) {

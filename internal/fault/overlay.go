@@ -1,6 +1,10 @@
 package fault
 
-import "github.com/grapevine-mesh/grapevine/internal/distro"
+import (
+	"slices"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+)
 
 // Overlay is a failure of the pod network.
 const Overlay Name = "overlay"
@@ -10,7 +14,14 @@ const (
 	NoPlugin  Form = "no-plugin" // the container runtime has no network plugin
 	NoRoute   Form = "no-route"  // to the pods of other nodes
 	Blackhole Form = "blackhole" // a route or routing rule discards the packets
+
+	BetweenNodes Form = "between-nodes" // the packets of pods leave the nodes, and do not arrive
 )
+
+var allowPodAddresses = Step{
+	Text: "If packets leave a node and do not arrive, allow the addresses of pods in the network between the nodes: " +
+		"see its security groups, the source/destination check of AWS, or port security in OpenStack",
+}
 
 // OverlayKind declares Overlay.
 var OverlayKind = &Kind{
@@ -34,11 +45,17 @@ var OverlayKind = &Kind{
 			Text:    "If no route is missing, see whether packets of the tunnel arrive. If not, look for a firewall",
 			Command: "timeout --preserve-status 10 tcpdump -ni any -Q in 'udp port 8472 or udp port 4789 or udp port 6081'",
 		},
+		allowPodAddresses,
 	},
 	Forms: map[Form]Variant{
 		Firewall:     firewallVariant,
 		NoForwarding: noForwardingVariant,
-		SilentToPods: silentToPodsVariant,
+		SilentToPods: {Remote: true, Steps: slices.Concat(silentToPodsVariant.Steps, []Step{allowPodAddresses})},
+		BetweenNodes: {Remote: true, Steps: []Step{
+			{On: OneFaultyNode, Text: "See whether there is a route to the pods of each other node. If not, read the log of the CNI plugin", Command: "{routes}"},
+			{Text: "If the routes exist, allow the addresses of pods, or their tunnel, in the network between the nodes: " +
+				"see its security groups, the source/destination check of AWS, or port security in OpenStack"},
+		}},
 		NoRoute: {Steps: []Step{
 			{On: Kubectl, Text: "Delete the pod of the CNI plugin on {node}. It sets the routes again", Command: "{network plugin}"},
 			{On: FaultyNode, Text: "See whether the routes are back", Command: "{routes}"},

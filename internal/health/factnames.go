@@ -23,7 +23,8 @@ const (
 
 // The facts about the network. Their value is true; otherwise they are absent.
 const (
-	PodsOnly FactName = "pods-only" // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
+	PodsOnly    FactName = "pods-only"    // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
+	ProbesLeave FactName = "probes-leave" // the probe pod reaches no other, although its packets leave the node
 )
 
 // The facts that tell which nodes may go down.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -55,6 +56,7 @@ type Remote struct {
 	Mesh     Mesh           // may be changed between runs
 	Settings check.Settings `json:"-"`
 	ProbePod string         // path of its socket; may be set between runs
+	Facts    health.Facts   // of another node; may be changed between runs
 	YAML     string         // has Settings in requests
 	*Checker `json:"-"`     // once started
 }
@@ -106,6 +108,9 @@ func serve(c check.Check, requests *json.Decoder, responses *json.Encoder) error
 		}
 		env.Node = r.Node
 		env.Mesh = &r.Mesh
+		env.Facts = func(name health.FactName) map[string]health.Facts {
+			return map[string]health.Facts{"other": slices.DeleteFunc(slices.Clone(r.Facts), func(f health.Fact) bool { return f.Name != name })}
+		}
 		if r.ProbePod != "" && !env.Probe().Works() {
 			pod, _ := probepod.Connect(r.ProbePod) // the next run tries again
 			env.ProbePod = func() *probepod.Pod { return pod }

@@ -28,7 +28,7 @@ const (
 func (n *Network) judge(r *check.Report, node string, peers []*probedPeer) *check.Subject {
 	own := r.About(node, n.Name+" of "+text.Clip(node, 100)).Of(n.Fault)
 	if n.Overlay {
-		judgeProbePod(r, own, peers)
+		n.judgeProbePod(r, own, peers)
 	}
 	reachedPeers := 0
 	var lostPeers []*check.Subject
@@ -55,10 +55,12 @@ func (n *Network) judge(r *check.Report, node string, peers []*probedPeer) *chec
 		details = ""
 	} else if obstacle != nil {
 		details = obstacle.Text
+	} else if n.silence == lostBetweenNodes {
+		details = "the packets of its probe pod leave the node, and those of other probe pods do not arrive"
 	}
 	finding := own.Critical("reaches %d of %d nodes: %s", reachedPeers, reachedPeers+len(lostPeers), details)
 	if !anyPath(peers, func(path *probedPath) bool { return !path.betweenPods && len(path.burst.Answers) == 0 }) {
-		finding.Is(fault.SilentToPods)
+		finding.Is(n.formBetweenPods())
 	}
 	for _, subject := range lostPeers {
 		subject.Excuse("%s does not reach most other nodes either", node).Blames(n.Fault.Name, node)
@@ -69,6 +71,9 @@ func (n *Network) judge(r *check.Report, node string, peers []*probedPeer) *chec
 // judgePeer returns a nil subject if no path to the peer was tested.
 func (n *Network) judgePeer(r *check.Report, node string, p *probedPeer) (*check.Subject, reachability) {
 	if len(p.paths) == 0 {
+		if n.silence == notYetKnown { // a loss that spreads to all nodes is no recovery
+			r.Unchanged(p.Name)
+		}
 		return nil, unknown
 	}
 	subject := r.About(p.Name, n.Name+" to "+text.Clip(p.Name, 100)).Of(n.Fault)
@@ -146,7 +151,7 @@ func (n *Network) judgeAnswers(subject *check.Subject, p *probedPeer, path *prob
 	n.judgeLoss(subject, p, path)
 	subject.Took(path.roundTrip, n.Thresholds.RoundTrip, "takes %s for a round trip: median of %d packets to %s", len(path.burst.Answers), path.addr)
 	if path.tcpErr != nil && !path.otherPortOpen {
-		subject.Critical("carries UDP, but not TCP: %s, port %d: %s", path.addr, path.port, probe.Cause(path.tcpErr, n.AnswerTimeout)).Is(path.form())
+		subject.Critical("carries UDP, but not TCP: %s, port %d: %s", path.addr, path.port, probe.Cause(path.tcpErr, n.AnswerTimeout)).Is(n.formOf(path))
 	}
 	if other := path.burst.Answers[0].Node; other != p.Name {
 		subject.Warning("leads to another node: %s has the address %s, too", text.Clip(other, 100), path.addr).
@@ -173,5 +178,5 @@ func (n *Network) judgeLoss(subject *check.Subject, p *probedPeer, path *probedP
 		return
 	}
 	subject.Limit(path.loss, n.Thresholds.Loss, "loses %s of the packets: %s, but %s answers over the host network", details, p.Name).
-		Is(path.form()).RulesOut(fault.HostNetwork)
+		Is(n.formOf(path)).RulesOut(fault.HostNetwork)
 }

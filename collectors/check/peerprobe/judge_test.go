@@ -42,7 +42,7 @@ func newPeer(name string, paths ...*probedPath) *probedPeer {
 
 // answered returns a path on which 8 packets were sent to node-b, and some answered.
 func answered(answers int, roundTrip time.Duration) *probedPath {
-	p := &probedPath{addr: nodeAddr, port: 7998, burst: echo.Burst{Sent: 8}}
+	p := &probedPath{source: nodeAddr.Prev(), addr: nodeAddr, port: 7998, burst: echo.Burst{Sent: 8}}
 	for range answers {
 		p.burst.Answers = append(p.burst.Answers, echo.Answer{Node: "node-b", RTT: roundTrip})
 	}
@@ -201,6 +201,7 @@ func TestProbePods(t *testing.T) {
 		"the node is protected":         {[]*probedPath{fails(), pod(works())}, health.OK, health.OK, 0},
 		"the probe pod restarts":        {[]*probedPath{works(), pod(refuses)}, health.OK, health.OK, 0},
 		"a policy isolates the pods":    {[]*probedPath{works(), pod(fails())}, health.Unknown, health.OK, 0},
+		"only responses are lost":       {[]*probedPath{pod(silent(func(p *probedPath) { p.arrivedKnown = true; p.arrived = 8 }))}, health.OK, health.Critical, 1},
 		"the peer is down":              {[]*probedPath{silent(nil), pod(silent(nil))}, health.OK, health.Unknown, 1},
 	} {
 		t.Run(name, func(t *testing.T) {

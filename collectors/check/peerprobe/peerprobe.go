@@ -28,7 +28,9 @@ type Network struct {
 	Inspector   netpath.Inspector
 
 	protected map[netip.Addr]time.Time // when an address of a node last did worse than its probe pod
-	podsWork  bool                     // see PodsWork
+	isolation isolation
+	silence   explanation // of the last run, if its probe pod has reached no other
+	podsWork  bool        // see PodsWork
 }
 
 // PodsWork reports whether the probe pod has reached another one in the last run.
@@ -70,6 +72,7 @@ func (n *Network) Check(ctx context.Context, r *check.Report, env *check.Env) *c
 			path.obstacle = n.findObstacle(p, path)
 		}
 	}
+	n.silence = n.isolation.explain(r, env, isolatedAddress(peers))
 	return n.judge(r, env.Node, peers)
 }
 

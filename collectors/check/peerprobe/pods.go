@@ -24,12 +24,28 @@ func (p *probedPath) isRefused() bool {
 	return p.burst.Refused() || errors.Is(p.tcpErr, syscall.ECONNREFUSED)
 }
 
-// form is that of a loss on this path.
-func (p *probedPath) form() fault.Form {
-	if p.betweenPods {
-		return fault.SilentToPods
+// isAllowed reports whether a path shows that network policies let the probe pods talk. They all have the same labels,
+// and a policy never drops only the responses.
+func (p *probedPath) isAllowed() bool {
+	hasArrived := !p.isSilent() || p.arrived > 0
+	return p.betweenPods && hasArrived
+}
+
+func (p *probedPath) isUnexplained() bool { return p.betweenPods && p.obstacle == nil }
+
+// formOf returns the form of a loss on a path.
+func (n *Network) formOf(path *probedPath) fault.Form {
+	if path.betweenPods {
+		return n.formBetweenPods()
 	}
 	return ""
+}
+
+func (n *Network) formBetweenPods() fault.Form {
+	if n.silence == lostBetweenNodes {
+		return fault.BetweenNodes
+	}
+	return fault.SilentToPods
 }
 
 // removePaths removes results that say nothing about the network. They are neither judged nor exported.
@@ -84,19 +100,17 @@ func (n *Network) removeProtected(peers []*probedPeer, now time.Time) {
 }
 
 // judgeProbePod removes paths between probe pods whose failure proves nothing, and reports if none is left.
-func judgeProbePod(r *check.Report, own *check.Subject, peers []*probedPeer) {
+func (n *Network) judgeProbePod(r *check.Report, own *check.Subject, peers []*probedPeer) {
 	isBetweenPods := func(path *probedPath) bool { return path.betweenPods }
-	isUnexplained := func(path *probedPath) bool { return path.betweenPods && path.obstacle == nil }
 	// The port is closed while the agent or the probe pod of the peer restarts.
-	removePaths(peers, func(_ *probedPeer, path *probedPath) bool { return isUnexplained(path) && path.isRefused() })
+	removePaths(peers, func(_ *probedPeer, path *probedPath) bool { return path.isUnexplained() && path.isRefused() })
 
 	why := "no probe pod"
-	// All probe pods have the same labels. A policy that lets this one reach another one lets it reach all.
-	isAllowed := anyPath(peers, func(path *probedPath) bool { return path.betweenPods && !path.isSilent() })
-	if !isAllowed && anyPath(peers, isUnexplained) {
+	isAllowed := n.silence == lostBetweenNodes || anyPath(peers, (*probedPath).isAllowed)
+	if !isAllowed && anyPath(peers, (*probedPath).isUnexplained) {
 		why = "no probe pod responds"
-		peerIsUp := anyPath(peers, func(path *probedPath) bool { return isUnexplained(path) && path.arrivedKnown })
-		removePaths(peers, func(_ *probedPeer, path *probedPath) bool { return isUnexplained(path) })
+		peerIsUp := isolatedAddress(peers).IsValid()
+		removePaths(peers, func(_ *probedPeer, path *probedPath) bool { return path.isUnexplained() })
 		if peerIsUp && !anyPath(peers, (*probedPath).isSilent) {
 			own.Unknown("cannot be tested: its probe pod reaches no other, because of a fault or a cluster-wide network policy").Is(fault.SilentToPods)
 		}
