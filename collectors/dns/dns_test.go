@@ -296,6 +296,9 @@ func TestOutsideName(t *testing.T) {
 	if v := both.Run(t).Expect(connected.String(), health.Warning, fails+"SERVFAIL"); strings.Contains(v.Reason, hint) {
 		t.Errorf("it has resolved outside names before: %s", v.Reason)
 	}
+	restarted := checktest.Node(t, nil)
+	restarted.Facts = func(health.FactName) map[string]health.Facts { return map[string]health.Facts{"other": got.Facts} }
+	checktest.Start(t, lenientSettings(connected), restarted).Run(t).Expect(connected.String(), health.Warning, fails+"SERVFAIL")
 	withoutName := lenientSettings(connected, airGapped)
 	withoutName.OutsideName = ""
 	start(withoutName).Run(t).Expect(airGapped.String(), health.OK)

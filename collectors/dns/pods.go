@@ -56,7 +56,7 @@ func (c *checker) judgeFromPod(ctx context.Context, subject *check.Subject, s *s
 		return
 	}
 	hasSilentEndpoint := slices.ContainsFunc(all, func(other *server) bool { return other.endpoint != nil && !other.answered() })
-	if ofNode.err != nil || ofNode.earlierProblem != "" || hasSilentEndpoint {
+	if ofNode.err != nil || hasSilentEndpoint {
 		return
 	}
 	if peerprobe.SilenceStatus(ctx, c.env) == health.Unknown {

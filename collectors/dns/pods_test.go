@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -71,4 +73,18 @@ func TestOnlyPodsGetAnswers(t *testing.T) {
 	t.Log("the Service has no pods")
 	c.discovery = discovery{serviceIPs: []string{"10.96.0.10"}}
 	run.Run(t).Expect(service.String(), health.Critical, "lists no ready endpoint")
+}
+
+// That the node loses a query, too, does not make the silence for pods milder.
+func TestPodsGetNoAnswerAndNodeOnlySome(t *testing.T) {
+	pod, _ := checktest.ProbePod(t, checktest.PodAddr, checktest.DeafSocket)
+	lost := answer{err: context.DeadlineExceeded}
+	s := &server{AddrPort: netip.MustParseAddrPort("127.0.0.1:53"), queryName: apiName, udp: answer{earlierProblem: "no answer"}}
+	s.fromPod = &server{pod: pod, udp: lost, tcp: lost}
+	c := &checker{env: checktest.Node(t, nil)}
+	got := checktest.Of(func(ctx context.Context, r *check.Report) error {
+		c.judgeFromPod(ctx, s.subject(r), s, nil)
+		return nil
+	}, time.Minute).Run(t)
+	got.Expect(s.String(), health.Unknown, "does not answer pods over UDP") // no other probe pod rules out a policy
 }

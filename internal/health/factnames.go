@@ -23,8 +23,9 @@ const (
 
 // The facts about the network. Their value is true; otherwise they are absent.
 const (
-	PodsOnly    FactName = "pods-only"    // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
-	ProbesLeave FactName = "probes-leave" // the probe pod reaches no other, although its packets leave the node
+	OutsideNames FactName = "outside-names" // by name outside of the cluster: a DNS server has resolved it for this agent
+	PodsOnly     FactName = "pods-only"     // by fault of a server, such as dns: it has lately answered the probe pod, but not the node
+	ProbesLeave  FactName = "probes-leave"  // the probe pod reaches no other, although its packets leave the node
 )
 
 // The facts that tell which nodes may go down.
