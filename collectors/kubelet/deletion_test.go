@@ -1,6 +1,9 @@
 package kubelet
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,10 +11,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
@@ -41,6 +47,37 @@ func factsOfFive(deleted ...string) func(health.FactName) map[string]health.Fact
 			facts[node] = health.Facts{{Name: name, Value: "true"}}
 		}
 		return facts
+	}
+}
+
+// The network plugins remove the routes to a deleted node at once, so its agent must not wait for its next run.
+func TestDeletionStartsARun(t *testing.T) {
+	node := newNode(time.Now())
+	node.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "Node"}
+	node.Name = "pi-master"
+	object := toJSON(t, node)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		switch query := r.URL.Query(); {
+		case query.Has("sendInitialEvents"):
+			w.WriteHeader(http.StatusUnprocessableEntity)
+		case query.Has("watch"):
+			fmt.Fprintf(w, `{"type": "DELETED", "object": %s}`, object)
+		default:
+			fmt.Fprintf(w, `{"apiVersion": "v1", "kind": "NodeList", "metadata": {"resourceVersion": "1"}, "items": [%s]}`, object)
+		}
+	}))
+	defer server.Close()
+	fake := &fakeServer{url: server.URL}
+	fake.start(t, nil)
+	api, err := fake.env.Kubernetes(kube.Options{Kubeconfig: fake.env.Files.Path("/kubeconfig")})
+	try.Must(t, err)
+	runs := make(chan struct{}, 1)
+	watch := watchCordon(api, node.Name, func() { wake.Up(runs) })
+	defer watch.close()
+	<-runs
+	if !watch.mayBeDeleted.Load() {
+		t.Error("the run would not read the Node")
 	}
 }
 
