@@ -16,7 +16,11 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 )
 
-const pageSize = 100
+const (
+	pageSize = 100
+	// fewInNamespace is the number of summaries up to which a namespace may use List.Spare.
+	fewInNamespace = 20
+)
 
 // Getter reads an object or a list, as Client does.
 type Getter interface {
@@ -28,7 +32,9 @@ type Getter interface {
 type List[Object, Summary any] struct {
 	Path     string // such as /api/v1/pods
 	Selector string // of fields; may be empty
+	Labels   string // a selector; may be empty
 	Limit    int    // of summaries; further objects are left out
+	Spare    int    // further summaries, for the namespaces that have few when the limit is reached
 	// Summarize returns false for an object that need not be kept.
 	Summarize func(*Object) (Summary, bool)
 
@@ -38,6 +44,7 @@ type List[Object, Summary any] struct {
 	version  string             // of Kept
 	listed   map[string]Summary // by the list that is in progress
 	nextPage string
+	counts   map[string]int // of the summaries in the newest list, by namespace
 }
 
 // All returns the summaries, sorted by namespace and name.
@@ -50,14 +57,15 @@ func (l *List[Object, Summary]) All() []Summary {
 }
 
 // IsFull reports whether objects may have been left out.
-func (l *List[Object, Summary]) IsFull() bool { return len(l.Kept) == l.Limit }
+func (l *List[Object, Summary]) IsFull() bool { return len(l.Kept) >= l.Limit }
 
 // ReadPage reads the next page. The last one replaces Kept, and the next call begins a new list.
 func (l *List[Object, Summary]) ReadPage(ctx context.Context, api Getter) (isLast bool, err error) {
 	if l.nextPage == "" {
 		l.listed = map[string]Summary{}
+		l.counts = map[string]int{}
 	}
-	query := url.Values{"fieldSelector": {l.Selector}, "limit": {strconv.Itoa(pageSize)}, "continue": {l.nextPage}}
+	query := url.Values{"fieldSelector": {l.Selector}, "labelSelector": {l.Labels}, "limit": {strconv.Itoa(pageSize)}, "continue": {l.nextPage}}
 	var page struct {
 		Metadata metav1.ListMeta
 		Items    []json.RawMessage
@@ -92,11 +100,20 @@ func (l *List[Object, Summary]) store(into map[string]Summary, change watch.Even
 	if err := errors.Join(json.Unmarshal(content, &identity), json.Unmarshal(content, object)); err != nil {
 		return nil, "", fmt.Errorf("reading an object of %s: %w", l.Path, err)
 	}
-	key := strings.TrimPrefix(identity.Metadata.Namespace+"/"+identity.Metadata.Name, "/")
-	delete(into, key)
+	namespace := identity.Metadata.Namespace
+	key := strings.TrimPrefix(namespace+"/"+identity.Metadata.Name, "/")
+	if _, isKept := into[key]; isKept {
+		delete(into, key)
+		l.counts[namespace]--
+	}
+	limit := l.Limit
+	if l.counts[namespace] < fewInNamespace {
+		limit += l.Spare
+	}
 	summary, isNeeded := l.Summarize(object)
-	if isNeeded && change != watch.Deleted && len(into) < l.Limit {
+	if isNeeded && change != watch.Deleted && len(into) < limit {
 		into[key] = summary
+		l.counts[namespace]++
 	}
 	return object, identity.Metadata.ResourceVersion, nil
 }

@@ -55,7 +55,7 @@ func (m *Mirror[Object, Summary]) Update(ctx context.Context, api *Client) error
 }
 
 func (m *Mirror[Object, Summary]) fetchChanges(ctx context.Context, api *Client) error {
-	query := url.Values{"fieldSelector": {m.Selector}, "watch": {"true"}, "timeoutSeconds": {"1"}, "resourceVersion": {m.version}}
+	query := url.Values{"fieldSelector": {m.Selector}, "labelSelector": {m.Labels}, "watch": {"true"}, "timeoutSeconds": {"1"}, "resourceVersion": {m.version}}
 	answer := api.Request(ctx, m.Path+"?"+query.Encode())
 	if answer.Code == http.StatusGone {
 		m.version = ""

@@ -82,6 +82,27 @@ func TestListAfterAnError(t *testing.T) {
 	}
 }
 
+func TestOneNamespaceHidesNoOther(t *testing.T) {
+	var items []string
+	for _, namespace := range []string{"a", "b", "c"} {
+		for i := range 100 {
+			items = append(items, fmt.Sprintf(`{"metadata": {"namespace": %q, "name": "%d"}}`, namespace, i))
+		}
+	}
+	client := openServer(t, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"items": [%s]}`, strings.Join(items, ","))
+	})
+	list := List[corev1.Pod, string]{Limit: 50, Spare: 30, Summarize: func(pod *corev1.Pod) (string, bool) { return pod.Namespace, true }}
+	for range 2 {
+		_, err := list.ReadPage(t.Context(), client)
+		try.Must(t, err)
+		want := strings.Repeat("a", 50) + strings.Repeat("b", fewInNamespace) + strings.Repeat("c", 10)
+		if got := strings.Join(list.All(), ""); got != want || !list.IsFull() {
+			t.Errorf("got %s; full: %v", got, list.IsFull())
+		}
+	}
+}
+
 func TestMirror(t *testing.T) {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz"
 	server := &pagedServer{names: alphabet}
