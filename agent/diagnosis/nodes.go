@@ -8,7 +8,13 @@ func (c *clusterState) judgeNodes(s *Status) {
 	worst := map[string]health.Status{}
 	staysUnknown := map[checkOnNode]bool{}
 	for _, p := range c.problems {
-		if !p.reported || p.fault.ClusterWide || c.isUnknownBecauseOfOthers(p) {
+		if p.fault.ClusterWide {
+			for _, node := range c.blamedNodes(p, p.fault.Name) {
+				worst[node] = health.Worse(worst[node], p.Status)
+			}
+			continue
+		}
+		if !p.reported || c.isUnknownBecauseOfOthers(p) {
 			continue
 		}
 		worst[p.site] = health.Worse(worst[p.site], p.Status)

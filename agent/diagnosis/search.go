@@ -113,7 +113,8 @@ func (c *clusterState) suspectsOn(node string, r role) []*problem { return c.sus
 func (c *clusterState) nodesBehind(p *problem) []string {
 	switch {
 	case p.fault.ClusterWide && p.Status != health.Unknown:
-		return p.nodes[1:] // a full disk of the node that has asked does not explain that pods fit on no node
+		// A full disk of the node that has asked does not explain that pods are refused, nor does one of a node that lacks them.
+		return p.nodes[1+len(p.accused):]
 	case p.isLoadBalancer():
 		return append(slices.Clip(p.nodes), c.controlPlane...)
 	case p.fault.OfAnyMember:

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -44,10 +45,24 @@ func (c *clusterState) listSuspect(p *problem, r role, everywhere bool) {
 	if c.suspects[r] == nil {
 		c.suspects[r] = problemsByNode{}
 	}
-	c.suspects[r].add(p.site, p)
+	for _, node := range c.harmedNodes(p) {
+		c.suspects[r].add(node, p)
+	}
 	if everywhere && !p.nodeAway { // a node that is away harms only what was on it
 		c.suspects[r].add(anyNode, p)
 	}
+}
+
+// harmedNodes returns where p does harm. A fault of the whole cluster does that on the nodes on which it blames itself, such
+// as those that lack a pod of kube-proxy, and on any node if it names none in that blame.
+func (c *clusterState) harmedNodes(p *problem) []string {
+	switch {
+	case !p.fault.ClusterWide:
+		return []string{p.site}
+	case slices.Contains(p.Blames, fault.Suspect{Fault: p.fault.Name}):
+		return slices.Collect(maps.Keys(c.listed))
+	}
+	return c.blamedNodes(p, p.fault.Name)
 }
 
 func (byNode problemsByNode) add(node string, p *problem) {

@@ -76,6 +76,41 @@ func TestFaultOfTheElectedNode(t *testing.T) {
 	})
 }
 
+func TestWorkloadWithoutPods(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"explains DNS": {`
+			0s  n1,n2,n3,n4 critical dns 10.96.0.10:53 form=no-endpoints
+			50s n1 critical creation kube-system/coredns form=refused-pods breaks=dns`,
+			"creation n1 (dns n1 n2 n3 n4)"},
+		"explains DNS if they fit nowhere": {`
+			0s  n1,n2,n3,n4 critical dns 10.96.0.10:53 form=no-endpoints
+			50s n1 critical scheduling scheduling form=no-fitting-node breaks=dns blames=scheduling`,
+			"scheduling n1 (dns n1 n2 n3 n4)"},
+		"explains Services only where a pod is missing": {`
+			0s  n1,n2 critical service 10.96.0.1:443
+			50s n1 critical creation kube-system/kube-proxy form=refused-pods breaks=service blames=creation@n2`,
+			"creation n2 (service n2), service n1"},
+		"explains them anywhere if the nodes are not known": {`
+			0s  n3 critical service 10.96.0.1:443
+			50s n1 critical creation kube-system/kube-proxy form=refused-pods breaks=service blames=creation`,
+			"creation n1 (service n3)"},
+		"does not follow from what its pods would need": {`
+			0s  n1,n2,n3,n4 critical resolver 192.0.2.53:53
+			50s n1 critical creation kube-system/coredns form=refused-pods breaks=dns`,
+			"resolver n1 n2 n3 n4, creation n1"},
+	})
+}
+
+func TestNodeWithoutKubeProxyIsNotOK(t *testing.T) {
+	s := parseExample(t, "0s n1 critical creation kube-system/kube-proxy form=refused-pods breaks=service blames=creation@n2")
+	prepared.Fresh().Diagnose(s)
+	for _, n := range s.Nodes {
+		if (n.Status == health.Critical) != (n.Node == "n2") {
+			t.Errorf("%s is %v", n.Node, n.Status)
+		}
+	}
+}
+
 func TestWhatConcernsAllComesFirst(t *testing.T) {
 	expectOutlines(t, map[string]outlined{
 		"a blocked smoke test, and later a pod": {`
