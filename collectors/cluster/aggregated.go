@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 const (
@@ -27,11 +25,6 @@ type apiService struct {
 	Status   struct{ Conditions []metav1.Condition }
 }
 
-type serviceReference struct {
-	Namespace, Name string
-	Port            int
-}
-
 func (s *apiService) available() metav1.Condition {
 	return findCondition(s.Status.Conditions, "Available")
 }
@@ -40,48 +33,39 @@ func keepUnavailable(s *apiService) (apiService, bool) {
 	return *s, s.available().Status == metav1.ConditionFalse
 }
 
+func (s *apiService) lacksService() bool {
+	return s.available().Reason == "ServiceNotFound" || s.available().Reason == "ServicePortError"
+}
+
+func (s *apiService) status(now time.Time) health.Status {
+	age := now.Sub(s.available().LastTransitionTime.Time)
+	mayBeStarting := !s.lacksService() && age < backendStartTime
+	switch {
+	case age < patience:
+		return health.OK
+	case mayBeStarting || age > abandonedAfter:
+		return health.Warning
+	}
+	return health.Critical
+}
+
 func (o *objects) checkAPIServices(ctx context.Context, r *report) {
 	services := o.apiServices.All()
 	unavailableAPIs.Set(r.Report, float64(len(services)))
-	slices.SortStableFunc(services, func(a, b apiService) int {
-		return b.available().LastTransitionTime.Compare(a.available().LastTransitionTime.Time)
-	})
+	slices.SortStableFunc(services, func(a, b apiService) int { return b.status(r.Now()).Compare(a.status(r.Now())) })
 	for _, service := range check.AtMost(r.Report, maxFindings, "unavailable APIs", services) {
-		condition := service.available()
-		age := r.Now().Sub(condition.LastTransitionTime.Time)
 		subject := r.about(fault.AggregatedAPIKind, service.Metadata.Name, "aggregated API "+service.Metadata.Name)
-		if age < patience {
+		status := service.status(r.Now())
+		if status == health.OK {
 			subject.Note("has just become unavailable")
 			continue
 		}
-		lacksService := condition.Reason == "ServiceNotFound" || condition.Reason == "ServicePortError"
-		mayBeStarting := !lacksService && age < backendStartTime
-		status := health.Critical
-		if mayBeStarting || age > abandonedAfter {
-			status = health.Warning
-		}
+		condition := service.available()
 		finding := subject.Find(status, "is not available: %s, %s", condition.Reason, quote(condition.Message))
-		if lacksService {
+		if service.lacksService() {
 			finding.Is(fault.NoService)
 		} else {
 			blameBackends(ctx, o.api, finding, service.Spec.Service)
-		}
-	}
-}
-
-// blameBackends lets the faults of the nodes that run the pods of a Service explain a finding.
-func blameBackends(ctx context.Context, api *kube.Client, finding *check.Finding, service serviceReference) {
-	var list struct {
-		Items []struct{ Endpoints []struct{ NodeName string } }
-	}
-	path := "/apis/discovery.k8s.io/v1/namespaces/" + url.PathEscape(service.Namespace) +
-		"/endpointslices?limit=1&labelSelector=kubernetes.io/service-name=" + url.QueryEscape(service.Name)
-	if service.Name == "" || api.Get(ctx, path, &list) != nil || len(list.Items) == 0 {
-		return
-	}
-	for _, endpoint := range firstFew(list.Items[0].Endpoints) {
-		if endpoint.NodeName != "" {
-			finding.Blames(fault.Kubelet, endpoint.NodeName).Blames(fault.Overlay, endpoint.NodeName)
 		}
 	}
 }

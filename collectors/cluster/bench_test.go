@@ -55,7 +55,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 			first := server.requests.Swap(0)
 			for b.Loop() {
 				seen := a.runs(b, 1)
-				seen.Has(float64(min(unscheduled, maxKept)), "unschedulable_pods")
+				seen.Has(float64(min(unscheduled, maxKept+maxSpare)), "unschedulable_pods")
 				seen.Expect("webhooks", health.OK)
 			}
 			b.ReportMetric(float64(first), "first-requests")

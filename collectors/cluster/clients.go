@@ -58,7 +58,10 @@ func (c *clients) check(ctx context.Context, r *report) error {
 		return err
 	}
 	c.update(parseLoads(string(answer.Body)), answer.Request > slowResponse, r.Now())
-	for _, user := range check.AtMost(r.Report, maxFindings, "clients that flood", slices.Sorted(maps.Keys(c.floods))) {
+	users := slices.SortedFunc(maps.Keys(c.floods), func(a, b string) int {
+		return cmp.Or(c.floods[b].status().Compare(c.floods[a].status()), cmp.Compare(a, b))
+	})
+	for _, user := range check.AtMost(r.Report, maxFindings, "clients that flood", users) {
 		c.floods[user].report(r, text.Clip(user, 150))
 	}
 	return nil
@@ -89,17 +92,23 @@ func (c *clients) update(loads map[string]*load, isSlow bool, now time.Time) {
 
 func (f *flood) hasLasted() bool { return f.last.Sub(f.first) >= floodTime }
 
+func (f *flood) status() health.Status {
+	switch {
+	case !f.hasLasted():
+		return health.OK
+	case f.doesHarm:
+		return health.Critical
+	}
+	return health.Warning
+}
+
 func (f *flood) report(r *report, user string) {
 	subject := r.about(fault.FloodKind, user, "client "+user)
 	if !f.hasLasted() {
 		return
 	}
-	status := health.Warning
-	if f.doesHarm {
-		status = health.Critical
-	}
 	usual := slices.MaxFunc(slices.Sorted(maps.Keys(f.byRequest)), func(a, b string) int { return f.byRequest[a] - f.byRequest[b] })
-	subject.Find(status, "floods the API server: %d requests at once, %d of them queued, mostly to %s", f.total, f.queued, text.Clip(usual, 80)).
+	subject.Find(f.status(), "floods the API server: %d requests at once, %d of them queued, mostly to %s", f.total, f.queued, text.Clip(usual, 80)).
 		Is(fault.OneClient).
 		Breaks(fault.APIServer)
 }

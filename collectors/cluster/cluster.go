@@ -3,8 +3,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -76,9 +78,10 @@ type checker struct {
 	namespaces []string
 	asker      *asker.Asker
 
-	objects      *topic  // nil while another agent asks
-	ownServer    *server // nil if this node has no API server
-	remoteServer *server // nil unless this agent stands in for a control plane without agents
+	objects      *objects // nil while another agent asks
+	objectsTopic *topic
+	server       *server   // on this node, or else whichever answers
+	deniedSince  time.Time // zero: the agent has its rights
 }
 
 // Start needs credentials of any kind. The first run finds out whether they have the rights.
@@ -88,8 +91,10 @@ func (s *settings) Start(env *check.Env) (check.Run, error) {
 		return nil, err
 	}
 	c := &checker{env: env, namespaces: s.Namespaces, asker: choice}
+	c.objectsTopic = &topic{subject: objectsSubject, name: objectsName, ask: c.askObjects}
+	c.server = newServer(&tokens{env: env, api: choice.API}, false)
 	if instance, err := env.Files.StaticPod("kube-apiserver"); err == nil {
-		c.ownServer, err = newOwnServer(env, asker.Credentials(s.Kubeconfig), instance)
+		c.server, err = newOwnServer(env, asker.Credentials(s.Kubeconfig), instance)
 		if err != nil {
 			return nil, err
 		}
@@ -102,40 +107,78 @@ func (c *checker) run(ctx context.Context, r *check.Report) error {
 	defer cancel()
 	api, err := c.asker.Turn(half, r)
 	if errors.Is(err, check.ErrAbsent) {
-		return err
+		return c.lackRights(r, err)
 	}
 	var parallel check.Parallel
-	defer parallel.Wait()
 	isOnDuty := api != nil || err != nil
-	if server := c.chooseServer(r, isOnDuty); server != nil {
-		parallel.Go(func() { server.check(ctx, r) })
+	for _, t := range c.chooseServerTopics(r, isOnDuty) {
+		parallel.Go(func() { _ = t.check(ctx, r) }) // the report has the error
 	}
-	if api == nil {
-		c.objects = nil
-		reportError(r.About(objectsSubject, objectsName), err)
-		return nil
+	if api != nil {
+		err = c.objectsTopic.check(ctx, r)
+		c.asker.Done(r, err)
+	} else {
+		c.skipObjects(r, err)
 	}
+	parallel.Wait()
+	if api != nil && apierrors.IsForbidden(err) {
+		return c.lackRights(r, check.Absent(err.Error()))
+	}
+	c.deniedSince = time.Time{}
+	return nil
+}
+
+func (c *checker) askObjects(ctx context.Context, r *report) error {
 	if c.objects == nil {
-		c.objects = &topic{subject: objectsSubject, name: objectsName, ask: newObjects(api, c.namespaces).check}
+		c.objects = newObjects(c.asker.API, c.namespaces)
 	}
-	err = c.objects.check(ctx, r)
-	c.asker.Done(r, err)
-	if apierrors.IsForbidden(err) {
-		return check.Absent(err.Error())
+	return c.objects.check(ctx, r)
+}
+
+// skipObjects takes the reason why no agent can ask, or nil if another one does.
+func (c *checker) skipObjects(r *check.Report, err error) {
+	if err != nil {
+		c.objectsTopic.fail(r, err)
+	} else {
+		c.objectsTopic.handOver(r)
+	}
+	if c.objectsTopic.hasProblems() {
+		c.objects.noteOutage(r.Now())
+	} else {
+		c.objects = nil
+	}
+}
+
+// lackRights turns the check off. If it has found problems, it waits first: an API server that has just started denies
+// everything for a moment.
+func (c *checker) lackRights(r *check.Report, denial error) error {
+	c.deniedSince = cmp.Or(c.deniedSince, r.Now())
+	topics := append([]*topic{c.objectsTopic, c.server.tokens}, c.server.others...)
+	topics = slices.DeleteFunc(topics, func(t *topic) bool { return !t.hasProblems() })
+	if len(topics) == 0 || r.Now().Sub(c.deniedSince) >= reconnectTime {
+		return denial
+	}
+	for _, t := range topics {
+		t.fail(r, denial)
 	}
 	return nil
 }
 
-// chooseServer returns the API server that this agent checks, or nil.
-func (c *checker) chooseServer(r *check.Report, isOnDuty bool) *server {
-	switch {
-	case c.ownServer != nil:
+// chooseServerTopics returns what this agent asks an API server in this run.
+func (c *checker) chooseServerTopics(r *check.Report, isOnDuty bool) []*topic {
+	if c.server.isOwn {
 		r.Fact(health.CanAsk, serverJob, "true")
-		return c.ownServer
-	case !isOnDuty || len(asker.Candidates(c.env, serverJob)) > 0:
-		c.remoteServer = nil
-	case c.remoteServer == nil:
-		c.remoteServer = newServer(c.asker.API, &tokens{env: c.env})
 	}
-	return c.remoteServer
+	standsIn := isOnDuty && len(asker.Candidates(c.env, serverJob)) == 0
+	if c.server.isOwn || standsIn {
+		return append([]*topic{c.server.tokens}, c.server.others...)
+	}
+	for _, t := range c.server.others {
+		t.handOver(r)
+	}
+	// The agent that checks the API server may have a new token, and see nothing wrong.
+	if c.asker.IsRejected() || c.server.tokens.hasProblems() {
+		return []*topic{c.server.tokens}
+	}
+	return nil
 }

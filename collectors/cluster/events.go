@@ -22,22 +22,27 @@ type fetchedEvents struct {
 	items []corev1.Event
 }
 
-// newest returns the message of the last recent event that has one of the reasons, and "" if there is none.
-func (c eventCache) newest(ctx context.Context, api *kube.Client, now time.Time, namespace, uid string, reasons ...string) (string, error) {
+type event struct {
+	reason, message string
+	at              time.Time
+}
+
+// newest returns the last recent event that has one of the reasons, and the zero value if there is none.
+func (c eventCache) newest(ctx context.Context, api *kube.Client, now time.Time, namespace, uid string, reasons ...string) (event, error) {
 	maps.DeleteFunc(c, func(_ string, events fetchedEvents) bool { return now.Sub(events.at) > patience })
 	events, isKnown := c[uid]
 	if !isKnown {
 		items, err := api.EventsOf(ctx, namespace, uid)
 		if err != nil {
-			return "", err
+			return event{}, err
 		}
 		events = fetchedEvents{at: now, items: items}
 		c[uid] = events
 	}
-	for _, event := range slices.Backward(events.items) {
-		if slices.Contains(reasons, event.Reason) && now.Sub(kube.LastSeen(&event)) < eventLifetime {
-			return event.Message, nil
+	for _, item := range slices.Backward(events.items) {
+		if at := kube.LastSeen(&item); slices.Contains(reasons, item.Reason) && now.Sub(at) < eventLifetime {
+			return event{reason: item.Reason, message: item.Message, at: at}, nil
 		}
 	}
-	return "", nil
+	return event{}, nil
 }

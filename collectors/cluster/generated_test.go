@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -30,10 +31,12 @@ type generated struct {
 	requests   atomic.Int64
 
 	mu      sync.Mutex
-	objects map[string][]string // by resource
+	objects map[string][]string // by resource, or by path
 	changes map[string]string   // the response to each watch, by resource
 	texts   map[string]string   // other responses, by the last part of the path
 	codes   map[string]int      // of failures, by the last part of the path
+	refused map[string]string   // why tokens are refused, by token
+	reviews map[string]string   // the same, but only for a TokenReview
 	denied  string              // a resource
 	isDown  bool
 }
@@ -67,6 +70,12 @@ func (g *generated) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case g.isDown:
 		w.WriteHeader(http.StatusServiceUnavailable)
+	case g.refused[strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")] != "":
+		w.WriteHeader(http.StatusUnauthorized)
+	case resource == "tokenreviews":
+		var review struct{ Spec struct{ Token string } }
+		_ = json.NewDecoder(r.Body).Decode(&review)
+		fmt.Fprintf(w, `{"status": {"error": %q}}`, cmp.Or(g.reviews[review.Spec.Token], g.refused[review.Spec.Token]))
 	case g.codes[resource] != 0:
 		w.WriteHeader(g.codes[resource])
 	case resource == "selfsubjectaccessreviews":
@@ -80,7 +89,11 @@ func (g *generated) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.FormValue("watch") != "":
 		fmt.Fprint(w, g.changes[resource])
 	default:
-		g.list(w, r, g.objects[resource])
+		items := g.objects[resource]
+		if own, exists := g.objects[r.URL.Path]; exists {
+			items = own
+		}
+		g.list(w, r, items)
 	}
 }
 
@@ -155,10 +168,18 @@ func nodeJSON(name, taint string) string {
 
 // podJSON returns a pod that fits on no node. spec has further fields, each after a comma.
 func podJSON(namespace, spec string) string {
-	return `{"metadata": {"namespace": "` + namespace + `", "name": "web", "resourceVersion": "2", "ownerReferences": [{"controller": true, "kind": "ReplicaSet", "name": "web"}]},` +
+	return `{"metadata": {"namespace": "` + namespace + `", "uid": "` + namespace + `", "name": "web", "resourceVersion": "2", "ownerReferences": [{"controller": true, "kind": "ReplicaSet", "name": "web"}]},` +
 		`"spec": {"schedulerName": "default-scheduler", "restartPolicy": "Always"` + spec + `},` +
 		`"status": {"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "lastTransitionTime": ` + atNoon +
 		`, "message": "0/2 nodes are available: 2 Insufficient cpu."}]}}`
+}
+
+// edited replaces texts in each object: the first by the second, and so on.
+func edited(objects []string, pairs ...string) (changed []string) {
+	for _, object := range objects {
+		changed = append(changed, strings.NewReplacer(pairs...).Replace(object))
+	}
+	return changed
 }
 
 func workloadJSON(namespace, status string) string {

@@ -12,6 +12,7 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -80,7 +81,7 @@ func (k *kubelets) choosePaths(now time.Time) []*kubeletPath {
 	var failed, due []*kubeletPath
 	for _, n := range k.nodes.All() {
 		address := k.addressOf(n)
-		if address == "" || n.isFailing || now.Sub(n.created) < kubeletStartTime {
+		if address == "" || n.isDown || now.Sub(n.created) < kubeletStartTime {
 			continue
 		}
 		path := cmp.Or(k.paths[n.name], &kubeletPath{node: n.name})
@@ -132,6 +133,10 @@ func (p *kubeletPath) try(ctx context.Context, api *kube.Client, now time.Time) 
 func (p *kubeletPath) readLease(ctx context.Context, api *kube.Client, now time.Time) {
 	var lease coordinationv1.Lease
 	err := api.Get(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/"+p.node, &lease)
+	isUnanswered := err != nil && !apierrors.IsNotFound(err)
+	if isUnanswered && now.Sub(p.ranAt) <= patience { // nothing shows that it has stopped
+		p.ranAt = now
+	}
 	if err != nil || lease.Spec.RenewTime == nil {
 		return
 	}

@@ -11,13 +11,16 @@ import (
 
 // node is what the check keeps of a Node.
 type node struct {
-	name      string
-	created   time.Time
-	isWorker  bool
-	isFailing bool           // Kubernetes has tainted it for its condition
-	barriers  []corev1.Taint // the other taints that keep new pods away
-	addresses []corev1.NodeAddress
-	port      int // of its kubelet; 0: it has none
+	name         string
+	created      time.Time
+	isWorker     bool
+	isFailing    bool           // Kubernetes has tainted it for its condition
+	failingSince time.Time      // zero: not known
+	isDown       bool           // it is not ready
+	size         size           // what pods can request
+	barriers     []corev1.Taint // the other taints that keep new pods away
+	addresses    []corev1.NodeAddress
+	port         int // of its kubelet; 0: it has none
 }
 
 var (
@@ -40,6 +43,7 @@ func summarizeNode(object *corev1.Node) (node, bool) {
 		name:      object.Name,
 		created:   object.CreationTimestamp.Time,
 		isWorker:  true,
+		size:      sizeOfNode(object),
 		addresses: object.Status.Addresses,
 		port:      int(object.Status.DaemonEndpoints.KubeletEndpoint.Port),
 	}
@@ -48,6 +52,10 @@ func summarizeNode(object *corev1.Node) (node, bool) {
 		case taint.Effect == corev1.TaintEffectPreferNoSchedule:
 		case slices.Contains(conditionTaints, taint.Key):
 			n.isFailing = true
+			n.isDown = n.isDown || taint.Key == corev1.TaintNodeNotReady || taint.Key == corev1.TaintNodeUnreachable
+			if taint.TimeAdded != nil && taint.TimeAdded.After(n.failingSince) {
+				n.failingSince = taint.TimeAdded.Time
+			}
 		case slices.Contains(systemTaints, taint.Key):
 			n.isWorker = false
 		default:
@@ -68,14 +76,4 @@ func commonBarriers(nodes []node) []corev1.Taint {
 		isMaintenance := taint.Key == corev1.TaintNodeUnschedulable && len(workers) == 1
 		return isMaintenance || slices.ContainsFunc(workers, func(n node) bool { return !slices.Contains(n.barriers, taint) })
 	})
-}
-
-// failingNodes returns the names of some nodes that are not ready or under pressure.
-func failingNodes(nodes []node) (names []string) {
-	for _, n := range nodes {
-		if n.isFailing {
-			names = append(names, n.name)
-		}
-	}
-	return firstFew(names)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,7 +21,8 @@ import (
 const (
 	objectsSubject = "objects"
 	objectsName    = "the objects of the cluster"
-	maxKept        = 10_000 // summaries in one mirror
+	maxKept        = 10_000 // summaries in one mirror,
+	maxSpare       = 2000   // and further ones, so that one application does not hide the others
 )
 
 // objects is what the one agent knows that asks for the cluster.
@@ -32,12 +32,12 @@ type objects struct {
 
 	pods        kube.Mirror[corev1.Pod, waitingPod]
 	nodes       kube.Mirror[corev1.Node, node]
-	deployments kube.Mirror[workload, workload]
-	daemonSets  kube.Mirror[workload, workload]
+	deployments kube.Mirror[workloadObject, workload]
+	daemonSets  kube.Mirror[workloadObject, workload]
 	apiServices kube.Mirror[apiService, apiService]
 
 	scheduler, controllers leader
-	lackingSince           map[string]time.Time // by the UID of each system workload that lacks pods
+	incomplete             map[string]*incomplete // by name and UID
 	events                 eventCache
 }
 
@@ -46,8 +46,8 @@ func newObjects(api *kube.Client, namespaces []string) *objects {
 		api:         api,
 		namespaces:  namespaces,
 		nodes:       newNodeMirror(),
-		scheduler:   newLeader(api, "kube-scheduler", fault.SchedulerKind, "the new pod"),
-		controllers: newLeader(api, "kube-controller-manager", fault.ControllerManagerKind, "the changed Deployment"),
+		scheduler:   newLeader(api, "kube-scheduler", fault.SchedulerKind),
+		controllers: newLeader(api, "kube-controller-manager", fault.ControllerManagerKind),
 		events:      eventCache{},
 	}
 	o.pods = newMirror("/api/v1/pods", summarizePod)
@@ -55,29 +55,35 @@ func newObjects(api *kube.Client, namespaces []string) *objects {
 	o.pods.OnChange = func(change watch.EventType, pod *corev1.Pod) {
 		wasScheduled := change == watch.Deleted
 		fitsNowhere := kubestatus.PodCondition(pod, corev1.PodScheduled).Reason == corev1.PodReasonUnschedulable
-		o.scheduler.noteWork(wasScheduled || fitsNowhere)
+		if wasScheduled || fitsNowhere {
+			o.scheduler.noteWork()
+		}
 	}
-	o.deployments = newMirror("/apis/apps/v1/deployments", func(w *workload) (workload, bool) {
-		return *w, o.isSystem(w.Metadata.Namespace) || w.isUnseen()
-	})
-	o.deployments.OnChange = func(change watch.EventType, w *workload) {
-		o.controllers.noteWork(change == watch.Modified && !w.isUnseen())
+	o.deployments = newMirror("/apis/apps/v1/deployments", o.keepWorkload)
+	o.daemonSets = newMirror("/apis/apps/v1/daemonsets", o.keepWorkload)
+	o.deployments.OnChange = func(change watch.EventType, object *workloadObject) {
+		if change == watch.Modified && !summarizeWorkload(object).isUnseen {
+			o.controllers.noteWork()
+		}
 	}
-	o.daemonSets = newMirror("/apis/apps/v1/daemonsets", func(w *workload) (workload, bool) { return *w, o.isSystem(w.Metadata.Namespace) })
+	o.daemonSets.OnChange = o.deployments.OnChange
 	o.apiServices = newMirror("/apis/apiregistration.k8s.io/v1/apiservices", keepUnavailable)
 	return o
 }
 
 func newMirror[Object, Summary any](path string, summarize func(*Object) (Summary, bool)) kube.Mirror[Object, Summary] {
-	return kube.Mirror[Object, Summary]{List: kube.List[Object, Summary]{Path: path, Limit: maxKept, Summarize: summarize}}
+	return kube.Mirror[Object, Summary]{List: kube.List[Object, Summary]{Path: path, Limit: maxKept, Spare: maxSpare, Summarize: summarize}}
 }
 
-func (o *objects) isSystem(namespace string) bool { return slices.Contains(o.namespaces, namespace) }
+// noteOutage is for the runs in which the objects are not followed.
+func (o *objects) noteOutage(now time.Time) {
+	o.scheduler.noteOutage(now)
+	o.controllers.noteOutage(now)
+}
 
 func (o *objects) check(ctx context.Context, r *report) error {
 	if err := o.update(ctx); err != nil {
-		o.scheduler.noteOutage(r.Now())
-		o.controllers.noteOutage(r.Now())
+		o.noteOutage(r.Now())
 		return err
 	}
 	if o.pods.IsFull() {

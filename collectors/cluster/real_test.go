@@ -91,12 +91,12 @@ func (c *realCluster) testObjects(t *testing.T) {
 		"spec": {"group": "example.org", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1, "service": {"namespace": "default", "name": "gone"}}}`)
 	c.kubectl(t, "-n kube-system create quota none --hard=pods=0")
 	c.kubectl(t, "-n kube-system wait quota/none --for=jsonpath={.status.hard} --timeout=5m")
-	c.kubectl(t, "-n kube-system create deployment dns --image=dns")
+	c.kubectl(t, "-n kube-system create deployment coredns --image=dns")
 	a.awaitFinding(t, "scheduling", "repair:NoSchedule", "untolerated taint")
 	a.awaitFinding(t, "v1.example.org", "ServiceNotFound")
-	a.awaitFinding(t, "kube-system/dns", "quota")
+	a.awaitFinding(t, "kube-system/coredns", "created: exceeded quota")
 	c.kubectl(t, "taint node n1 repair-")
-	c.kubectl(t, "-n kube-system delete apiservice/v1.example.org deployment/dns")
+	c.kubectl(t, "-n kube-system delete apiservice/v1.example.org deployment/coredns")
 	a.Healthy(t)
 }
 
@@ -175,5 +175,10 @@ func (c *realCluster) testTokens(t *testing.T) {
 	writeKey(t, c.keyFile+".pub")
 	try.Must(t, c.APIServer.Start(t.Context()))
 	withToken.awaitFinding(t, "tokens", "invalid bearer token", "may have changed")
-	startAgent(t, env, c.APIServer.Kubeconfig, time.Now()).awaitFinding(t, "tokens", "/sa.key matches no")
+	admin := startAgent(t, env, c.APIServer.Kubeconfig, time.Now())
+	admin.awaitFinding(t, "tokens", "/sa.key matches no")
+
+	// The file is corrected, and the API server is not restarted.
+	try.Must(t, os.Rename(c.keyFile+".pub", env.Files.Path("/sa.key")))
+	admin.awaitFinding(t, "tokens", "still signs")
 }

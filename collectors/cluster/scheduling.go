@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,135 +15,188 @@ import (
 )
 
 const (
-	// severalNamespaces whose pods wait for one reason show a fault of the cluster, if they began within sameIncident.
+	// severalNamespaces whose pods lack the same thing show a fault of the cluster.
 	severalNamespaces = 3
-	sameIncident      = time.Hour
-	// nodeStartTime is how long a new node may take to accept pods.
-	nodeStartTime = 10 * time.Minute
+	// sameIncident is the time within which things have to begin to count as related.
+	sameIncident = time.Hour
 )
 
-// shortage is a group of pods that fit nowhere because of the cluster.
+// shortage is a group of pods that may fit nowhere because of the cluster.
 type shortage struct {
-	pods    []waitingPod // the newest first
-	form    fault.Form
+	pods       []waitingPod // the oldest first
+	lack       lack         // if they have one in common
+	namespaces int          // how many have to wait
+
 	status  health.Status
 	summary string // continues "pods"
 	taint   string // that all workers have
 }
 
 func (o *objects) checkScheduling(ctx context.Context, r *report) error {
-	if o.pods.Kept == nil || o.nodes.Kept == nil || o.deployments.Kept == nil {
+	if o.pods.Kept == nil || o.nodes.Kept == nil || o.deployments.Kept == nil || o.daemonSets.Kept == nil {
 		r.Pending()
 		return nil
 	}
 	pods := podsWhere(o.pods.All(), func(p waitingPod) bool { return !p.isUnseen && r.Now().Sub(p.since) >= patience })
-	slices.SortStableFunc(pods, func(a, b waitingPod) int { return b.since.Compare(a.since) })
+	slices.SortStableFunc(pods, func(a, b waitingPod) int { return a.since.Compare(b.since) })
 	unschedulablePods.Set(r.Report, float64(len(pods)))
 	nodes := o.nodes.All()
-	found := cmp.Or(findClosedNodes(pods, nodes), findCommonReason(pods), o.findSystemPods(pods))
-	if found == nil {
-		r.about(fault.SchedulingKind, "scheduling", "pods")
-		return nil
-	}
-	isGrowing, err := o.isGrowing(ctx, r.Now(), found.pods, nodes)
-	if err != nil {
-		return err
+	needed, other := o.findSystemPods(pods)
+
+	isExcused := false
+	for _, s := range slices.Concat(o.findClosedNodes(pods, nodes), findCommonLacks(pods, nodes), []shortage{needed, other}) {
+		if last, _ := s.findProof(nil); last == nil { // without excuses, which cost requests
+			continue
+		}
+		added := newGrowth(o, nodes, s.pods[0].since, r.Now())
+		last, err := s.findProof(func(pod waitingPod) (bool, error) { return added.excuses(ctx, pod) })
+		if err != nil {
+			return err
+		}
+		if last != nil {
+			finding := s.report(r.about(fault.SchedulingKind, "scheduling", "pods"), last, nodes)
+			addBroken(finding, &s, needed.pods)
+			return nil
+		}
+		isExcused = true
 	}
 	subject := r.about(fault.SchedulingKind, "scheduling", "pods")
-	if isGrowing {
+	if isExcused {
 		subject.Note("pods wait for nodes that are being added")
-		return nil
 	}
-	found.report(subject, failingNodes(nodes))
 	return nil
 }
 
-func (s *shortage) report(subject *check.Subject, failing []string) {
-	details := fmt.Sprintf("%d waiting, such as %s. The scheduler says: %s", len(s.pods), s.pods[0], s.pods[0].reason)
-	switch {
-	case s.taint != "":
-		subject.Critical("%s: %s; %s", s.summary, s.taint, details).Is(s.form)
-	case len(failing) == 0:
-		subject.Find(s.status, "%s: %s", s.summary, details).Is(s.form)
-	default: // the failing nodes are the incident
-		finding := subject.Warning("%s: %s", s.summary, details)
-		for _, name := range failing {
-			finding.Blames(fault.Kubelet, name)
+// findProof returns the pod since which enough namespaces wait, or nil. isExcused may be nil.
+func (s *shortage) findProof(isExcused func(waitingPod) (bool, error)) (*waitingPod, error) {
+	// Forgotten pods with a wrong storage class add up over the months. A lack of room is true however long it has lasted.
+	mayBeLeftovers := s.lack != room && s.lack != openNode
+	waiting := map[string]time.Time{}
+	for _, pod := range s.pods {
+		if isExcused != nil {
+			excused, err := isExcused(pod)
+			if err != nil {
+				return nil, err
+			}
+			if excused {
+				continue
+			}
 		}
+		if mayBeLeftovers {
+			maps.DeleteFunc(waiting, func(_ string, since time.Time) bool { return pod.since.Sub(since) >= sameIncident })
+		}
+		waiting[pod.namespace] = pod.since
+		if len(waiting) == s.namespaces {
+			return &pod, nil
+		}
+	}
+	return nil, nil
+}
+
+// report takes the pod that has completed the proof.
+func (s *shortage) report(subject *check.Subject, last *waitingPod, nodes []node) *check.Finding {
+	details := fmt.Sprintf("%d waiting, such as %s. The scheduler says: %s", len(s.pods), last, last.reason)
+	if s.taint != "" {
+		return subject.Find(s.status, "%s: %s; %s", s.summary, s.taint, details).Is(fault.ClosedNodes)
+	}
+	finding := subject.Find(s.status, "%s: %s", s.summary, details)
+	failed := slices.DeleteFunc(slices.Clone(nodes), func(n node) bool { return !n.mayExplain(last) })
+	if len(failed) == 0 {
+		return finding.Is(fault.NoFittingNode)
+	}
+	for _, n := range failed[:min(len(failed), maxNamedNodes)] {
+		finding.Blames(fault.Kubelet, n.name)
+	}
+	return finding
+}
+
+// mayExplain reports whether the pod waits because the node fails. The cluster has done without a node that failed
+// long before, and was full before a node that failed later.
+func (n *node) mayExplain(pod *waitingPod) bool {
+	before := pod.since.Sub(n.failingSince)
+	failedJustBefore := before > -patience && before < sameIncident
+	return n.isFailing && (failedJustBefore || pod.lack == openNode)
+}
+
+// addBroken says which functions of the cluster fail because their pods are in the shortage.
+func addBroken(finding *check.Finding, s *shortage, needed []waitingPod) {
+	if s.status != health.Critical {
+		finding.Breaks()
+		return
+	}
+	inShortage := map[string]bool{}
+	for _, pod := range s.pods {
+		inShortage[pod.String()] = true
+	}
+	var broken []fault.Name
+	for _, pod := range needed {
+		if name := fault.BrokenBy(pod.program); inShortage[pod.String()] && !slices.Contains(broken, name) {
+			broken = append(broken, name)
+		}
+	}
+	if len(broken) > 0 {
+		finding.Breaks(broken...).Blames(fault.Scheduling)
 	}
 }
 
 // findClosedNodes finds ordinary pods that are kept from all workers by one taint.
-func findClosedNodes(pods []waitingPod, nodes []node) *shortage {
-	for _, taint := range commonBarriers(nodes) {
-		barred := podsWhere(pods, func(p waitingPod) bool { return !p.isSelective && !p.tolerates(taint) })
-		if len(barred) == 0 {
-			continue
+func (o *objects) findClosedNodes(pods []waitingPod, nodes []node) (found []shortage) {
+	for _, taint := range firstFew(commonBarriers(nodes)) {
+		s := shortage{
+			pods:       podsWhere(pods, func(p waitingPod) bool { return !p.isSelective && !p.tolerates(taint) }),
+			lack:       openNode,
+			namespaces: 1,
+			status:     health.Critical,
+			summary:    "cannot be scheduled, because all workers have a taint",
+			taint:      taint.ToString(),
 		}
-		summary := "cannot be scheduled, because all workers have a taint"
 		if taint.Key == corev1.TaintNodeUnschedulable {
-			summary = "cannot be scheduled, because all workers are cordoned"
+			s.summary = "cannot be scheduled, because all workers are cordoned"
 		}
-		return &shortage{pods: barred, form: fault.ClosedNodes, status: health.Critical, summary: summary, taint: taint.ToString()}
-	}
-	return nil
-}
-
-// findCommonReason finds ordinary pods of several namespaces that wait for the same reason.
-func findCommonReason(pods []waitingPod) *shortage {
-	newest := map[string]time.Time{}
-	namespaces := map[string][]string{}
-	for _, pod := range pods {
-		if pod.isSelective || slices.Contains(namespaces[pod.reason], pod.namespace) {
-			continue
+		if o.isIntended(taint) { // then it is an application's mistake not to tolerate it
+			s.namespaces = severalNamespaces
 		}
-		newest[pod.reason] = cmp.Or(newest[pod.reason], pod.since)
-		if newest[pod.reason].Sub(pod.since) < sameIncident {
-			namespaces[pod.reason] = append(namespaces[pod.reason], pod.namespace)
-		}
-		if len(namespaces[pod.reason]) == severalNamespaces {
-			alike := podsWhere(pods, func(p waitingPod) bool { return p.reason == pod.reason })
-			return &shortage{pods: alike, form: fault.NoFittingNode, status: health.Critical, summary: "of several namespaces fit on no node"}
-		}
-	}
-	return nil
-}
-
-// findSystemPods finds system pods, except the spare replicas of a Deployment that is available.
-func (o *objects) findSystemPods(pods []waitingPod) *shortage {
-	system := podsWhere(pods, func(p waitingPod) bool {
-		return o.isSystem(p.namespace) && o.deployments.Kept[p.namespace+"/"+p.deployment].Status.AvailableReplicas == 0
-	})
-	if len(system) == 0 {
-		return nil
-	}
-	found := &shortage{pods: system, form: fault.NoFittingNode, status: health.Warning, summary: "of the system fit on no node"}
-	if critical := podsWhere(system, func(p waitingPod) bool { return p.isCritical }); len(critical) > 0 {
-		found.pods = critical
-		found.status = health.Critical
+		found = append(found, s)
 	}
 	return found
 }
 
-// isGrowing reports whether nodes are being added for pods: one is starting, or Cluster Autoscaler or Karpenter has announced one.
-func (o *objects) isGrowing(ctx context.Context, now time.Time, pods []waitingPod, nodes []node) (bool, error) {
-	recent := podsWhere(pods, func(p waitingPod) bool { return now.Sub(p.since) < eventLifetime })
-	if len(recent) == 0 { // new nodes have not helped
-		return false, nil
+// findCommonLacks finds pods that lack the same thing. A pod that no empty node could hold is a mistake of its application.
+func findCommonLacks(pods []waitingPod, nodes []node) (found []shortage) {
+	isTooLarge := func(pod waitingPod) bool {
+		return pod.lack == room && len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n node) bool { return pod.size.fitsInto(n.size) })
 	}
-	oldest := recent[len(recent)-1]
-	for _, n := range nodes {
-		isStarting := n.isFailing || n.created.After(oldest.since)
-		if isStarting && now.Sub(n.created) < nodeStartTime {
-			return true, nil
+	byLack := map[lack][]waitingPod{}
+	for _, pod := range pods {
+		if pod.lack != ownRule && !isTooLarge(pod) {
+			byLack[pod.lack] = append(byLack[pod.lack], pod)
 		}
 	}
-	// A pod gets no event if it fits on a node that was ordered for an older one.
-	for _, pod := range []waitingPod{oldest, recent[0]} {
-		announcement, err := o.events.newest(ctx, o.api, now, pod.namespace, pod.uid, "TriggeredScaleUp", "Nominated")
-		if announcement != "" || err != nil {
-			return err == nil, err
+	for _, lacking := range slices.Sorted(maps.Keys(byLack)) {
+		found = append(found, shortage{
+			pods: byLack[lacking], lack: lacking, namespaces: severalNamespaces,
+			status: health.Critical, summary: "of several namespaces fit on no node",
+		})
+	}
+	return found
+}
+
+// findSystemPods finds the system pods that the cluster needs, and the other ones. It leaves out the spare replicas
+// of a Deployment that is available.
+func (o *objects) findSystemPods(pods []waitingPod) (needed, other shortage) {
+	needed = shortage{namespaces: 1, status: health.Critical, summary: "of the system fit on no node"}
+	other = needed
+	other.status = health.Warning
+	system := o.newSystem()
+	for _, pod := range pods {
+		isSpare := o.deployments.Kept[pod.namespace+"/"+pod.workload].available > 0
+		switch {
+		case isSpare || !system.has(pod.namespace, pod.program):
+		case fault.BrokenBy(pod.program) == fault.Nothing:
+			other.pods = append(other.pods, pod)
+		default:
+			needed.pods = append(needed.pods, pod)
 		}
 	}
-	return false, nil
+	return needed, other
 }

@@ -30,6 +30,7 @@ func TestKubeletAccess(t *testing.T) {
 		isFault     bool
 	}{
 		"a blocked port":                 {flag: "--v=1", isFault: true},
+		"a node under pressure":          {flag: "--v=1", node: `, "spec": {"taints": [{"key": "node.kubernetes.io/disk-pressure"}]}`, isFault: true},
 		"a node that has just died":      {flag: "--v=1", lease: `{"spec": {"renewTime": "2026-01-01T12:00:00.000000Z"}}`},
 		"a node that is not ready":       {flag: "--v=1", node: `, "spec": {"taints": [{"key": "node.kubernetes.io/not-ready"}]}`},
 		"a new node":                     {flag: "--v=1", node: `, "metadata": {"creationTimestamp": ` + atNoon + `}`},
@@ -56,6 +57,8 @@ func TestKubeletAccess(t *testing.T) {
 			seen := a.runs(t, 2)
 			if tc.isFault {
 				seen.Expect("n1", health.Critical, address.String())
+				server.change(func() { server.codes = map[string]int{"n1": http.StatusServiceUnavailable} }) // its lease
+				a.runs(t, 5).Expect("n1", health.Critical)
 				isOpen.Store(true)
 			}
 			expectQuiet(t, a.runs(t, 1))
@@ -163,6 +166,79 @@ func TestWebhookThatHasFailed(t *testing.T) {
 			server.change(func() { server.objects["validatingwebhookconfigurations"] = []string{working} })
 			if seen := a.runs(t, 1); len(seen.Verdict(hookName).Findings) > 0 || a.runs(t, 1).Verdict(hookName).Subject != "" {
 				t.Errorf("after the repair: %+v", seen.Verdicts)
+			}
+		})
+	}
+}
+
+// Each case has three runs with failed calls, unless it says otherwise.
+func TestWebhookEvidence(t *testing.T) {
+	backend := httptest.NewTLSServer(nil)
+	defer backend.Close()
+	var (
+		working   = webhookJSON(backend.URL, certificateOf(backend))
+		closed    = webhookJSON("https://127.0.0.1:1", certificateOf(backend))
+		otherName = strings.Replace(working, "127.0.0.1", "localhost", 1)
+		service   = strings.Replace(working, `"url"`, `"service": {"namespace": "a", "name": "hook", "port": 1}, "other"`, 1)
+		old       = edited([]string{service}, `"hook"`, `"gone"`, `"policy"`, `"old"`)[0]
+		skipped   []string
+	)
+	for i := range maxFindings {
+		skipped = append(skipped, edited([]string{old}, hookName, fmt.Sprint(i), `"sideEffects"`, `"failurePolicy": "Ignore", "sideEffects"`)...)
+	}
+	for name, tc := range map[string]struct {
+		hooks                []string
+		endpoints            string
+		isBeside, isOneCall  bool
+		succeeded            int    // calls in each run
+		words, configuration string // empty: nothing is wrong
+	}{
+		"beside the API server, a connection fails": {hooks: []string{closed}, isBeside: true, isOneCall: true, words: "connection refused", configuration: "policy"},
+		"elsewhere, one call has failed":            {hooks: []string{closed}, isOneCall: true},
+		"elsewhere, another server has the port":    {hooks: []string{otherName}, isOneCall: true},
+		"elsewhere, calls keep failing":             {hooks: []string{closed}, words: "has counted 3 failed calls", configuration: "policy"},
+		"elsewhere, its pod is ready":               {hooks: []string{service}, isOneCall: true, endpoints: `{"conditions": {"ready": true}}`},
+		"elsewhere, its pod is not ready": {
+			hooks: []string{service}, isOneCall: true, endpoints: `{"conditions": {"ready": false}}`, words: "a/hook has no pod that is ready", configuration: "policy",
+		},
+		"calls succeed, and the agent cannot connect": {hooks: []string{closed}, isBeside: true, succeeded: 5},
+		"the first of one name is broken":             {hooks: []string{old, working}, words: "a/gone does not exist", configuration: "old"},
+		"the other of that name is called too":        {hooks: []string{working, old}, succeeded: 50, words: "a/gone does not exist", configuration: "old"},
+		"the broken one may never be called":          {hooks: []string{working, old}, isOneCall: true},
+		"two of one name accept connections":          {hooks: []string{working, strings.Replace(working, `"policy"`, `"new"`, 1)}, words: "is in one of"},
+		"many others are skipped":                     {hooks: append(skipped, old), words: "a/gone does not exist", configuration: "old"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := serve(t, &generated{
+				objects: map[string][]string{"validatingwebhookconfigurations": tc.hooks},
+				codes:   map[string]int{"gone": http.StatusNotFound},
+				texts:   map[string]string{"hook": `{"spec": {"clusterIP": "127.0.0.1"}}`, "endpointslices": `{"items": [{"endpoints": [` + tc.endpoints + `]}]}`},
+			})
+			env := emptyNode(t)
+			if tc.isBeside {
+				env = serverNode(t, "--v=1")
+			}
+			a := startAgent(t, env, server.kubeconfig, noon)
+			var seen checktest.Seen
+			for run := 1; run <= 3; run++ {
+				failed := run
+				if tc.isOneCall {
+					failed = 1
+				}
+				counters := fmt.Sprintf("%s{name=%q} %d\n%s{name=%[2]q} %[5]d\n", callsMetric, hookName, failed+run*tc.succeeded, skippedMetric, failed)
+				for i := range skipped {
+					counters += fmt.Sprintf("%s{name=\"%d\"} 99\n", skippedMetric, i)
+				}
+				server.change(func() { server.texts["metrics"] = counters })
+				seen = a.runs(t, 1)
+			}
+			if tc.words == "" {
+				expectQuiet(t, seen)
+				return
+			}
+			names := seen.Expect(hookName, health.Critical, tc.words).Names
+			if got := strings.TrimPrefix(names[fault.ConfigurationBlank], "validatingwebhookconfiguration/"); got != tc.configuration {
+				t.Errorf("the steps are for the configuration %q", got)
 			}
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net"
 	"net/url"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
@@ -34,7 +36,9 @@ type webhook struct {
 
 // attempt is the outcome of a connection to a webhook.
 type attempt struct {
-	failure         string // empty: it has succeeded
+	hook            *webhook
+	isConnected     bool
+	failure         string // why the API server cannot call it; empty: nothing shows that
 	isMisconfigured bool   // the failure is not one of the network or of a pod
 	err             error  // why there was no attempt
 }
@@ -52,9 +56,9 @@ func mayHaveWebhooks(ctx context.Context, api *kube.Client) bool {
 	})
 }
 
-// findWebhooks returns those of the named webhooks that still exist.
-func findWebhooks(ctx context.Context, api *kube.Client, names []string) (map[string]*webhook, error) {
-	hooks := map[string]*webhook{}
+// findWebhooks returns the webhooks that have one of the names. Of each name, those that block changes come first.
+func findWebhooks(ctx context.Context, api *kube.Client, names []string) (map[string][]*webhook, error) {
+	hooks := map[string][]*webhook{}
 	if len(names) == 0 {
 		return hooks, nil
 	}
@@ -72,12 +76,28 @@ func findWebhooks(ctx context.Context, api *kube.Client, names []string) (map[st
 			for _, hook := range item.Webhooks {
 				if slices.Contains(names, hook.Name) {
 					hook.configuration = kind + "/" + item.Metadata.Name
-					hooks[hook.Name] = &hook
+					hooks[hook.Name] = append(hooks[hook.Name], &hook)
 				}
 			}
 		}
 	}
+	for _, alike := range hooks {
+		slices.SortStableFunc(alike, func(a, b *webhook) int {
+			return cmp.Compare(health.BoolValue(b.blocks()), health.BoolValue(a.blocks()))
+		})
+	}
 	return hooks, nil
+}
+
+// blocks reports whether the API server refuses a change if the call fails.
+func (w *webhook) blocks() bool { return w.FailurePolicy != "Ignore" }
+
+func (w *webhook) report(subject *check.Subject, reason, configuration string) *check.Finding {
+	if !w.blocks() {
+		return subject.Warning("fails each call and is skipped: %s. It is in %s", reason, configuration).Breaks().Fills(fault.WebhookBlank, w.Name)
+	}
+	return subject.Critical("fails each call: %s. It blocks changes of %s, and is in %s", reason, w.resources(), configuration).
+		Fills(fault.WebhookBlank, w.Name)
 }
 
 func (w *webhook) resources() string {
@@ -89,30 +109,41 @@ func (w *webhook) resources() string {
 	return text.List(slices.Compact(all), 3)
 }
 
-// connect makes the TLS handshake that the API server makes, and sends no request.
-func (w *webhook) connect(ctx context.Context, api *kube.Client) attempt {
+// connect makes the TLS handshake that the API server makes, and sends no request. Unless the agent is beside the API
+// server, a failed connection is no evidence: the address may be one of the control plane, or a policy may admit only that.
+func (w *webhook) connect(ctx context.Context, api *kube.Client, isBeside bool) attempt {
+	service := w.ClientConfig.Service
 	address, serverName, err := w.findAddress(ctx, api)
 	if apierrors.IsNotFound(err) {
-		service := w.ClientConfig.Service
-		return attempt{failure: "its Service " + service.Namespace + "/" + service.Name + " does not exist", isMisconfigured: true}
+		return attempt{hook: w, failure: "its Service " + service.String() + " does not exist", isMisconfigured: true}
 	}
 	if err != nil {
-		return attempt{err: err}
+		return attempt{hook: w, err: err}
 	}
 	config := &tls.Config{ServerName: serverName, CurvePreferences: probe.CheapCurves}
 	if bundle := w.ClientConfig.CABundle; len(bundle) > 0 {
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(bundle) {
-			return attempt{failure: "its caBundle has no certificate", isMisconfigured: true}
+			return attempt{hook: w, failure: "its caBundle has no certificate", isMisconfigured: true}
 		}
 	}
 	part, cancel := check.Part(ctx, 0.4)
 	defer cancel()
 	answer := probe.Connect(part, address, config)
 	if answer.Err == nil || probe.RefusesCertificate(answer.Err) {
-		return attempt{}
+		return attempt{hook: w, isConnected: true}
 	}
-	return attempt{failure: serverName + ", " + answer.Why(), isMisconfigured: probe.FormOf(answer.Err) == fault.Untrusted}
+	isUntrusted := probe.FormOf(answer.Err) == fault.Untrusted
+	_, hasOtherName := errors.AsType[x509.HostnameError](answer.Err)
+	mayBeOtherServer := hasOtherName && w.ClientConfig.URL != ""
+	hasAnswered := isUntrusted && !mayBeOtherServer
+	switch {
+	case isBeside || hasAnswered:
+		return attempt{hook: w, failure: serverName + ", " + answer.Why(), isMisconfigured: isUntrusted}
+	case hasNoReadyPod(ctx, api, service):
+		return attempt{hook: w, failure: "its Service " + service.String() + " has no pod that is ready"}
+	}
+	return attempt{hook: w}
 }
 
 func (w *webhook) findAddress(ctx context.Context, api *kube.Client) (address, serverName string, err error) {

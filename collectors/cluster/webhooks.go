@@ -3,6 +3,8 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -10,7 +12,9 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
@@ -27,31 +31,40 @@ const (
 	metricsInterval = 28 * time.Second
 	// webhookPatience is how long a webhook may fail, as it does while its only pod is replaced.
 	webhookPatience = 18 * time.Second
-	// failedCallLifetime is how long failed calls count if the agent itself can connect to the webhook.
+	// severalCalls have to fail if nothing else shows that a webhook is called and broken.
+	severalCalls = 3
+	// failedCallLifetime is how long failed calls count if they are the only evidence.
 	failedCallLifetime = 3 * time.Minute
 	// maxServers limits the API servers that are told apart behind a load balancer.
 	maxServers = 16
 )
 
-// webhooks finds admission webhooks that fail all calls. The counters of the API server raise the suspicion. A
-// connection to the webhook then gives the reason, and shows a repair before the next call does.
+// webhooks finds admission webhooks that fail all calls. The counters of the API server raise the suspicion against a name,
+// which several configurations may use. A connection to each webhook of that name then shows which one fails and why, and
+// shows a repair before the next call does.
 type webhooks struct {
 	api      *kube.Client
+	isBeside bool                         // the agent reaches whatever the API server reaches
 	read     time.Time                    // when the counters were
-	counters map[float64]map[string]calls // by the start time of the API server, and by webhook
-	suspects map[string]*suspectWebhook
+	counters map[float64]map[string]calls // by the start time of the API server, and by name
+	suspects map[string]*suspectName
 }
 
-// calls are counters of a webhook. A request that it denies is no failed call.
+// calls are counters of a name. A request that a webhook denies is no failed call.
 type calls struct{ all, failed float64 }
 
-type suspectWebhook struct {
-	first, last    time.Time // when new failed calls were seen
-	wasUnreachable bool      // for the agent
+// suspectName is a name of webhooks with failed calls.
+type suspectName struct {
+	first, last time.Time // when new failed calls were seen
+	failed      float64   // calls since the first time
+	works       bool      // calls have succeeded since the last reading in which all failed
+	worked      bool      // calls have succeeded at an unknown time before the first reading
+	wasBroken   bool      // as an attempt has shown
+	isReported  bool
 }
 
-func newWebhooks(api *kube.Client) *webhooks {
-	return &webhooks{api: api, counters: map[float64]map[string]calls{}, suspects: map[string]*suspectWebhook{}}
+func newWebhooks(api *kube.Client, isBeside bool) *webhooks {
+	return &webhooks{api: api, isBeside: isBeside, counters: map[float64]map[string]calls{}, suspects: map[string]*suspectName{}}
 }
 
 func (w *webhooks) check(ctx context.Context, r *report) error {
@@ -62,25 +75,43 @@ func (w *webhooks) check(ctx context.Context, r *report) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(w.suspects, func(name string, _ *suspectWebhook) bool { return hooks[name] == nil })
-	names := check.AtMost(r.Report, maxFindings, "failing webhooks", slices.Sorted(maps.Keys(hooks)))
-	attempts := check.Map(names, func(name string) attempt { return hooks[name].connect(ctx, w.api) })
+	maps.DeleteFunc(w.suspects, func(name string, s *suspectName) bool {
+		isCleared := s.works && len(hooks[name]) == 1
+		return isCleared || len(hooks[name]) == 0
+	})
+	names := check.AtMost(r.Report, maxFindings, "webhooks with failed calls", w.rank(hooks))
+	attempts := check.Map(names, func(name string) []attempt {
+		return check.Map(firstFew(hooks[name]), func(hook *webhook) attempt { return hook.connect(ctx, w.api, w.isBeside) })
+	})
+	var errs []error
 	failing := 0
 	for i, name := range names {
-		if attempts[i].err != nil {
-			return attempts[i].err
-		}
-		subject := r.about(fault.AdmissionKind, name, "webhook "+name)
-		if w.confirm(name, attempts[i], r.Now()) {
+		errs = append(errs, w.judge(ctx, r, name, attempts[i]))
+		if suspect := w.suspects[name]; suspect != nil && suspect.isReported {
 			failing++
-			w.report(ctx, subject, hooks[name], attempts[i])
 		}
 	}
 	failingWebhooks.Set(r.Report, float64(failing))
-	return nil
+	return errors.Join(errs...)
 }
 
-// readCounters suspects each webhook whose calls have all failed since the last time.
+// rank returns the suspects: first those that block changes, and among them those that are known to fail.
+func (w *webhooks) rank(hooks map[string][]*webhook) []string {
+	blocks := func(name string) float64 {
+		return health.BoolValue(slices.ContainsFunc(hooks[name], (*webhook).blocks))
+	}
+	fails := func(name string) float64 { return health.BoolValue(w.suspects[name].isReported) }
+	return slices.SortedFunc(maps.Keys(w.suspects), func(a, b string) int {
+		return cmp.Or(
+			cmp.Compare(blocks(b), blocks(a)),
+			cmp.Compare(fails(b), fails(a)),
+			cmp.Compare(w.suspects[b].failed, w.suspects[a].failed),
+			cmp.Compare(a, b),
+		)
+	})
+}
+
+// readCounters suspects each name with failed calls since the last time.
 func (w *webhooks) readCounters(ctx context.Context, now time.Time) error {
 	if !w.isDue(now) {
 		return nil
@@ -95,16 +126,14 @@ func (w *webhooks) readCounters(ctx context.Context, now time.Time) error {
 	}
 	w.read = now
 	started, counters := sumCalls(samples)
+	earlier, isKnown := w.counters[started]
 	for name, current := range counters {
-		before := w.counters[started][name]
-		failed := current.failed - before.failed
-		// The counters are not read at one instant, so a call may be in only one of them.
-		switch succeeded := current.all - before.all - failed; {
-		case succeeded > failed/10:
-			delete(w.suspects, name)
-		case failed > 0:
-			w.suspects[name] = cmp.Or(w.suspects[name], &suspectWebhook{first: now})
-			w.suspects[name].last = now
+		added := calls{all: current.all - earlier[name].all, failed: current.failed - earlier[name].failed}
+		if added.failed > 0 && w.suspects[name] == nil {
+			w.suspects[name] = &suspectName{first: now}
+		}
+		if suspect := w.suspects[name]; suspect != nil {
+			suspect.count(added, isKnown, now)
 		}
 	}
 	if len(w.counters) > maxServers {
@@ -112,6 +141,25 @@ func (w *webhooks) readCounters(ctx context.Context, now time.Time) error {
 	}
 	w.counters[started] = counters
 	return nil
+}
+
+// count takes new calls. Those of the first reading of an API server may be of any age.
+func (s *suspectName) count(added calls, areRecent bool, now time.Time) {
+	if added.failed > 0 {
+		s.failed += added.failed
+		s.last = now
+	}
+	// The counters are not read at one instant, so a call may be in only one of them.
+	hasSucceeded := added.all-added.failed > added.failed/10
+	switch {
+	case hasSucceeded && areRecent:
+		s.works = true
+	case hasSucceeded:
+		s.worked = true
+	case added.failed > 0:
+		s.works = false
+		s.worked = false
+	}
 }
 
 // isDue has the counters read in each run while a suspicion is new.
@@ -142,35 +190,66 @@ func sumCalls(samples model.Vector) (started float64, counters map[string]calls)
 	return started, counters
 }
 
-// confirm reports whether a suspect has failed for long enough. It drops one that seems to work again.
-func (w *webhooks) confirm(name string, tried attempt, now time.Time) bool {
-	suspect := w.suspects[name]
-	switch {
-	case tried.isMisconfigured: // one run leaves time to inject a new CA
-		suspect.wasUnreachable = true
-		return now.After(suspect.first)
-	case tried.failure != "":
-		suspect.wasUnreachable = true
-		return now.Sub(suspect.first) >= webhookPatience
-	case suspect.wasUnreachable, now.Sub(suspect.last) > failedCallLifetime:
-		delete(w.suspects, name)
-		return false
+// judge reports the webhooks of a name that have failed for long enough. It drops a suspect that seems to work again.
+func (w *webhooks) judge(ctx context.Context, r *report, name string, attempts []attempt) error {
+	var broken []attempt
+	for _, tried := range attempts {
+		if tried.err != nil {
+			return tried.err
+		}
+		if tried.failure != "" {
+			broken = append(broken, tried)
+		}
 	}
-	return now.Sub(suspect.first) >= webhookPatience && suspect.last.After(suspect.first)
+	suspect := w.suspects[name]
+	subject := r.about(fault.AdmissionKind, name, "webhook "+name)
+	age := r.Now().Sub(suspect.first)
+	switch {
+	case len(broken) > 0:
+		suspect.wasBroken = true
+		// Of several webhooks, the broken one may be one that is never called.
+		isCalled := len(attempts) == 1 || suspect.failed >= severalCalls
+		for _, tried := range broken {
+			isLasting := age >= webhookPatience
+			if tried.isMisconfigured {
+				isLasting = age > 0 // one run leaves time to inject a new CA
+			}
+			if isCalled && isLasting {
+				w.reportBroken(ctx, subject, tried)
+			}
+		}
+	case suspect.wasBroken, suspect.works, suspect.worked, r.Now().Sub(suspect.last) > failedCallLifetime:
+		delete(w.suspects, name)
+	case suspect.last.After(suspect.first) && age >= webhookPatience && suspect.failed >= severalCalls:
+		w.reportCalls(ctx, subject, suspect, attempts)
+	}
+	suspect.isReported = subject.HasFindings()
+	return nil
 }
 
-func (w *webhooks) report(ctx context.Context, subject *check.Subject, hook *webhook, tried attempt) {
-	reason := cmp.Or(tried.failure, "it accepts connections, but answers with an error or too late")
-	var finding *check.Finding
-	if hook.FailurePolicy == "Ignore" {
-		finding = subject.Warning("fails each call and is skipped: %s. It is in %s", reason, hook.configuration).Breaks()
-	} else {
-		finding = subject.Critical("fails each call: %s. It blocks changes of %s, and is in %s", reason, hook.resources(), hook.configuration)
-	}
-	finding.Fills(fault.ConfigurationBlank, hook.configuration).Fills(fault.WebhookBlank, hook.Name)
+func (w *webhooks) reportBroken(ctx context.Context, subject *check.Subject, tried attempt) {
+	hook := tried.hook
+	finding := hook.report(subject, tried.failure, hook.configuration).Fills(fault.ConfigurationBlank, hook.configuration)
 	if tried.isMisconfigured {
 		finding.Is(fault.Misconfigured)
 	} else {
 		blameBackends(ctx, w.api, finding, hook.ClientConfig.Service)
 	}
+}
+
+// reportCalls reports what only the counters show. They do not tell which of several webhooks is called.
+func (w *webhooks) reportCalls(ctx context.Context, subject *check.Subject, suspect *suspectName, attempts []attempt) {
+	reason := "it accepts connections, but answers with an error or too late"
+	if slices.ContainsFunc(attempts, func(tried attempt) bool { return !tried.isConnected }) {
+		reason = fmt.Sprintf("the API server has counted %.0f failed calls", suspect.failed)
+	}
+	if len(attempts) == 1 {
+		w.reportBroken(ctx, subject, attempt{hook: attempts[0].hook, failure: reason})
+		return
+	}
+	var configurations []string
+	for _, tried := range attempts {
+		configurations = append(configurations, tried.hook.configuration)
+	}
+	attempts[0].hook.report(subject, reason, "one of "+text.List(configurations, 3))
 }

@@ -14,6 +14,7 @@ const (
 	FailsChecks   Form = "fails-checks"   // it answers that it is not healthy
 	ReturnsErrors Form = "returns-errors" // it answers with an error
 	Untrusted     Form = "untrusted"      // its certificate is not valid
+	NotUpdated    Form = "not-updated"    // an object waits for it, which may be a problem of that object
 )
 
 // IsUnanswered reports whether a server gives no answer at all.
@@ -78,6 +79,13 @@ func startComponent(name string) []Step {
 func awaitComponent(name string) []Step {
 	wait := Step{Text: "Wait a minute: " + name + " may be restarting"}
 	return append([]Step{wait}, startComponent(name)...)
+}
+
+func findRefusedUpdate(name string) []Step {
+	return []Step{
+		{On: Server, Text: "Look for the name of the object in the log of " + name, Command: "{log " + name + "}"},
+		{Text: "If a policy or webhook refuses an update, correct the object or the policy"},
+	}
 }
 
 func restartComponent(name string) []Step {

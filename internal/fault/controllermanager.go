@@ -20,5 +20,6 @@ var ControllerManagerKind = &Kind{
 		NotRunning:  {Steps: startComponent("kube-controller-manager")},
 		WrongServer: {Steps: correctServer("kube-controller-manager")},
 		ShutsDown:   {Steps: awaitComponent("kube-controller-manager")},
+		NotUpdated:  {Steps: findRefusedUpdate("kube-controller-manager")},
 	},
 }

@@ -20,5 +20,6 @@ var SchedulerKind = &Kind{
 		NotRunning:  {Steps: startComponent("kube-scheduler")},
 		WrongServer: {Steps: correctServer("kube-scheduler")},
 		ShutsDown:   {Steps: awaitComponent("kube-scheduler")},
+		NotUpdated:  {Steps: findRefusedUpdate("kube-scheduler")},
 	},
 }

@@ -6,7 +6,7 @@ const Scheduling Name = "scheduling"
 // The forms of Scheduling.
 const (
 	ClosedNodes   Form = "closed-nodes"    // all workers have the same taint, or are cordoned
-	NoFittingNode Form = "no-fitting-node" // although all nodes are healthy
+	NoFittingNode Form = "no-fitting-node" // and no node has failed shortly before
 )
 
 // SchedulingKind declares Scheduling.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cespare/xxhash/v2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -90,6 +91,9 @@ func (a *Asker) Done(r *check.Report, err error) {
 		a.nextReview = r.Now().Add(errorPause)
 	}
 }
+
+// IsRejected reports whether this agent is no candidate because the API server does not accept its credentials.
+func (a *Asker) IsRejected() bool { return apierrors.IsUnauthorized(a.reviewErr) }
 
 // apply makes this agent a candidate if it has the rights.
 func (a *Asker) apply(ctx context.Context, now time.Time) {
