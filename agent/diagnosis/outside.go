@@ -38,7 +38,7 @@ func (e *Engine) addFailedNodes(s *Status) {
 	}
 	s.FailedNodes = slices.DeleteFunc(slices.Clone(s.FailedNodes), func(failed health.FailedNode) bool {
 		isBack := slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Node == failed.Node && n.Up })
-		return isBack || slices.Contains(s.forgotten, failed.Node)
+		return isBack || slices.Contains(s.Forgotten, failed.Node)
 	})
 	e.failedNodes = s.FailedNodes
 	for _, failed := range s.FailedNodes {
