@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,13 +38,18 @@ func (s *apiService) lacksService() bool {
 	return s.available().Reason == "ServiceNotFound" || s.available().Reason == "ServicePortError"
 }
 
+// servesMetrics reports whether it is the API of metrics-server, or of custom or external metrics. The cluster runs without these.
+func (s *apiService) servesMetrics() bool {
+	return strings.HasSuffix(s.Metadata.Name, ".metrics.k8s.io")
+}
+
 func (s *apiService) status(now time.Time) health.Status {
 	age := now.Sub(s.available().LastTransitionTime.Time)
 	mayBeStarting := !s.lacksService() && age < backendStartTime
 	switch {
 	case age < patience:
 		return health.OK
-	case mayBeStarting || age > abandonedAfter:
+	case mayBeStarting, s.servesMetrics(), age > abandonedAfter:
 		return health.Warning
 	}
 	return health.Critical

@@ -224,6 +224,8 @@ func TestAggregatedAPIOverTime(t *testing.T) {
 	startAgent(t, emptyNode(t), server.kubeconfig, noon.Add(backendStartTime)).runs(t, 1).Expect("v1.a", health.Critical)
 	server.change(func() { server.objects["apiservices"] = apis[:1] })
 	startAgent(t, emptyNode(t), server.kubeconfig, noon.Add(abandonedAfter)).runs(t, 1).Expect("v1.a", health.Warning)
+	server.change(func() { server.objects["apiservices"] = edited(apis[:1], "v1.a", "v1beta1.metrics.k8s.io") })
+	startAgent(t, emptyNode(t), server.kubeconfig, noon.Add(backendStartTime)).runs(t, 1).Expect("v1beta1.metrics.k8s.io", health.Warning)
 }
 
 func TestIdleSchedulerIsExcused(t *testing.T) {

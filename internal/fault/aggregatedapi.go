@@ -15,6 +15,7 @@ var AggregatedAPIKind = &Kind{
 	Area:        ControlPlaneArea,
 	Level:       Top,
 	ClusterWide: true,
+	NeedsAction: true,
 	Uses:        []Use{{Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
 	Reasons:     []Form{NoService},
 	Each:        true,
