@@ -38,7 +38,7 @@ func probeMachine(ctx context.Context, n node, ownGossip string) fault.Form {
 	switch {
 	case isRefused(kubelet):
 		return fault.KubeletStopped
-	case kubelet.Phases.TLS > 0, gossip.Err == nil, isRefused(gossip):
+	case kubelet.TLS > 0, gossip.Err == nil, isRefused(gossip):
 		return fault.KubeletSilent
 	}
 	return fault.Down
