@@ -16,6 +16,9 @@ const restartWindow = 10 * time.Minute
 // outageAftermath is how long after an outage of the API server a container may still exit because of it.
 const outageAftermath = 30 * time.Second
 
+// endedWithNode is the reason that runtimes give for a container that is gone without an exit, as after a reboot.
+const endedWithNode = "Unknown"
+
 // restartRule says which restarts are a problem.
 type restartRule struct {
 	limit check.Count
@@ -45,6 +48,9 @@ func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container co
 		return nil
 	}
 	if container.Ready && end.FinishedAt.Time.Before(rule.excusedUntil) {
+		return nil
+	}
+	if container.State.Running != nil && end.Reason == endedWithNode {
 		return nil
 	}
 	recent := estimateRestarts(now, pod, container.RestartCount, end)

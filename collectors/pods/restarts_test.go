@@ -59,6 +59,19 @@ func TestRestartsStayExcusedInTheNextOutage(t *testing.T) {
 	}
 }
 
+func TestRebootsAreNoCrashes(t *testing.T) {
+	for reason, isReported := range map[string]bool{"Unknown": false, "Error": true} {
+		container := recoveringContainer(time.Minute, time.Minute)
+		container.RestartCount = 3
+		container.LastTerminationState.Terminated.Reason = reason
+		c := &checker{settings: *Check.Settings().(*settings)}
+		found := c.restartRule(now, nil).findProblem(now, newPod(ago(10*time.Minute), corev1.ConditionTrue, container), container)
+		if (found != nil) != isReported {
+			t.Errorf("%s: found %+v", reason, found)
+		}
+	}
+}
+
 func TestRecoveryAfterFailedStart(t *testing.T) {
 	for runsFor, want := range map[time.Duration]bool{10 * time.Second: false, time.Minute: true} {
 		container := recoveringContainer(0, runsFor)
