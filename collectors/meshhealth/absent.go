@@ -14,6 +14,8 @@ type absence struct {
 	node
 	agent    string    // the name of its agent; empty if the mesh knows of none
 	lastSeen time.Time // when that agent was last up
+	// cordonedAt is when it was last seen cordoned. Operators may uncordon a node as soon as they switch it on.
+	cordonedAt time.Time
 
 	hasVanished bool // the agent has gone silent without notice, so this is no ordinary reboot
 	wasShutDown bool // the agent has left, or had said that the node shuts down
@@ -46,6 +48,7 @@ func (c *comparison) absences(view *clusterview.View, uncovered []node, now time
 			all = append(all, absence{node: n, agent: d.Name, lastSeen: now.Add(-d.Age), wasShutDown: true})
 		}
 	}
+	c.followCordons(all, now)
 	return slices.DeleteFunc(all, func(a absence) bool {
 		if a.state == kube.NotReady {
 			return !a.ready.LastTransitionTime.IsZero() && now.Sub(a.ready.LastTransitionTime.Time) > view.ForgetAfter
@@ -54,6 +57,19 @@ func (c *comparison) absences(view *clusterview.View, uncovered []node, now time
 		hasFailed := last != nil && last.failure != nil
 		return now.Sub(a.lastSeen) >= longSilence && !hasFailed
 	})
+}
+
+func (c *comparison) followCordons(absences []absence, now time.Time) {
+	cordonedAt := map[string]time.Time{}
+	for i := range absences {
+		a := &absences[i]
+		a.cordonedAt = c.cordonedAt[a.name]
+		if a.state == kube.Cordoned {
+			a.cordonedAt = now
+		}
+		cordonedAt[a.name] = a.cordonedAt
+	}
+	c.cordonedAt = cordonedAt
 }
 
 // departuresByNode has the agents that have left by the name of their Node. If this agent has not seen them running, it has

@@ -159,7 +159,7 @@ func (i *inspection) judge(machine fault.Form, rebootTime time.Duration) {
 		since = i.lastSeen // which is exact
 	}
 	isSettled := i.at.Sub(i.machineSince) >= settleTime
-	overdue := i.at.Sub(since) - rebootTime
+	overdue := min(i.at.Sub(since), i.at.Sub(i.cordonedAt)) - rebootTime
 	isUnsteadyForLong := i.failure == nil && overdue >= settleTime // as with a kubelet that exits at each start
 	switch {
 	case i.hasVanished && machine == fault.Down:
@@ -174,7 +174,8 @@ func (i *inspection) judge(machine fault.Form, rebootTime time.Duration) {
 func (i *inspection) judgeRunningKubelet(rebootTime time.Duration) {
 	since := slices.MaxFunc([]time.Time{i.ready.LastTransitionTime.Time, i.lastSeen}, time.Time.Compare)
 	isNotReady := i.state == kube.NotReady && i.ready.Status == corev1.ConditionFalse
-	if isNotReady && i.agent != "" && i.at.Sub(since) >= rebootTime {
+	isOverdue := min(i.at.Sub(since), i.at.Sub(i.cordonedAt)) >= rebootTime
+	if isNotReady && i.agent != "" && isOverdue {
 		i.fail(fault.NotReady, since)
 	} else {
 		i.failure = nil
