@@ -28,6 +28,9 @@ type fault struct {
 	Hold    time.Duration // until a fault of the first table is ended; 0: 50 s
 	Heal    script        // if it is empty, an operator ends a fault that has Cause or ID, and others end by themselves
 
+	// Notifies means that a fault of the first table has to send a critical notification. Others with Cause may send one.
+	Notifies bool
+
 	// Cause has regular expressions of NODE|CHECK|SUBJECT. One of them matches the problems that name the fault. Without
 	// these and ID, the agents must not name a cause.
 	Cause []string

@@ -76,12 +76,11 @@ add rule ip isolation forward ip saddr { `+pods+` } counter drop'`)
 // testAutoscaler removes node-3 as the cluster autoscaler does. Later, a node with that name and no state joins.
 func (c *cluster) testAutoscaler(t *testing.T) {
 	node := c.Node("node-3")
-	wait := func(d time.Duration) action { return change(func(*cluster) { time.Sleep(d) }) }
 	steps := script{
 		typed(c.first, "kubectl taint node node-3 ToBeDeletedByClusterAutoscaler=$(date +%s):NoSchedule"),
 		typed(c.first, "kubectl delete pods --all-namespaces --selector=pod-template-hash --field-selector=spec.nodeName=node-3"),
 		wait(5 * time.Second),
-		parseAction("power-off", node.Name),
+		parseAction("shut-down", node.Name),
 		wait(10 * time.Second), // until the cloud controller notices it
 		typed(c.first, "kubectl delete node node-3"),
 		wait(time.Minute),

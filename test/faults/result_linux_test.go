@@ -155,6 +155,8 @@ func (r *result) complaint(f fault) string {
 		return fmt.Sprintf("%d pages were sent, at most %d are right", r.pages, maxPages)
 	case hasCause && r.timeToCause == 0:
 		return "not all agents have named the cause first"
+	case f.Notifies && r.pages == 0:
+		return "no page was sent"
 	case !hasCause && len(r.falseCauses) > 0:
 		return "there is no cause to name, but the agents report " + strings.Join(r.falseCauses, ", ")
 	}

@@ -27,25 +27,22 @@ var shellFunctions string
 //	power-off: cp-1 cp-2  is done to these machines: see machineActions
 //	separate: cp-1 cp-2   cuts the links between these nodes and the others
 //	site: heal the disks  see siteActions
+//	wait: 30s             does nothing for that time
 type script []action
 
 // action changes a cluster. If it types commands, the shell reads shellOptions before them.
 type action func(ctx context.Context, c *cluster, shellOptions string) error
 
-// machineActions are what no shell on a machine can do to it.
+// machineActions need more than a shell on the machine.
 var machineActions = map[string]func(context.Context, *machine.Machine) error{
 	"power-off":      func(_ context.Context, m *machine.Machine) error { return m.PowerOff() },
+	"shut-down":      func(ctx context.Context, m *machine.Machine) error { return m.ShutDown(ctx) },
 	"power-on":       func(ctx context.Context, m *machine.Machine) error { return m.PowerOn(ctx) },
 	"unplug":         func(_ context.Context, m *machine.Machine) error { return m.Host.Unplug() },
 	"plug":           func(_ context.Context, m *machine.Machine) error { return m.Host.Plug() },
 	"change-address": func(_ context.Context, m *machine.Machine) error { return m.SetAddress("10.77.0.77") },
 	"freeze":         func(ctx context.Context, m *machine.Machine) error { return signalAll(ctx, m, "STOP") },
 	"thaw":           func(ctx context.Context, m *machine.Machine) error { return signalAll(ctx, m, "CONT") },
-	"shut-down": func(ctx context.Context, m *machine.Machine) error {
-		err := signalAll(ctx, m, "TERM") // as systemd does before it switches off
-		time.Sleep(2 * time.Second)
-		return errors.Join(err, m.PowerOff())
-	},
 }
 
 // siteActions change what is beside the machines, or need more than one of them.
@@ -99,6 +96,10 @@ func parseAction(key, value string) action {
 	switch {
 	case key == "site":
 		return siteActions[value]
+	case key == "wait":
+		if duration, err := time.ParseDuration(value); err == nil {
+			return wait(duration)
+		}
 	case nodeNames.MatchString(key) && value != "":
 		return typed(key, value)
 	case key == "separate" && nodeNames.MatchString(value):
@@ -153,6 +154,8 @@ func change(do func(*cluster)) action {
 		return nil
 	}
 }
+
+func wait(duration time.Duration) action { return change(func(*cluster) { time.Sleep(duration) }) }
 
 func (c *cluster) separate(nodes string) {
 	var hosts []*netsim.Host

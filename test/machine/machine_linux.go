@@ -99,6 +99,23 @@ func (m *Machine) boot(ctx context.Context) error {
 // PowerOff ends the machine without warning.
 func (m *Machine) PowerOff() error { return errors.Join(m.Host.Unplug(), m.systemd.Kill()) }
 
+// ShutDown ends the machine in order: its systemd stops the services, and then sends SIGTERM to all other processes.
+func (m *Machine) ShutDown(ctx context.Context) error {
+	// The command may be ended before it returns, so its error counts only if the machine goes on running.
+	_, typeErr := m.Type(ctx, "systemctl poweroff")
+	ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
+	defer cancel()
+	select {
+	case <-m.systemd.Done():
+		return m.Host.Unplug()
+	case <-ctx.Done():
+		return fmt.Errorf("shutting down %s: %w: %s", m.Name, errors.Join(ctx.Err(), typeErr), m.systemd.Log())
+	}
+}
+
+// shutdownTimeout allows for systemd, which waits 90 s for a service that does not stop, and as long for other processes.
+const shutdownTimeout = 5 * time.Minute
+
 // PowerOn boots the machine again, and returns when it can be used.
 func (m *Machine) PowerOn(ctx context.Context) error { return errors.Join(m.Host.Plug(), m.boot(ctx)) }
 

@@ -75,6 +75,9 @@ restart_agents() {
 
 drain() { kubectl drain $1 --ignore-daemonsets --delete-emptydir-data --force --timeout=3m; }
 
+# forget_pod_network prepares a node whose Node is deleted. Its pods get other addresses when it joins again.
+forget_pod_network() { rm /etc/cni/net.d/*; ip link delete cni0; }
+
 # drop_pods_of ADDRESS drops packets from the pods of another node.
 drop_pods_of() { iptables -t raw -A PREROUTING -i eth0 -s $(ip route show via $1 | cut -d ' ' -f 1) -j DROP; }
 

@@ -26,11 +26,44 @@
   inject: {power-off: node-2}
   after: {from outside: {change-address: node-2, power-on: node-2}}
 
+- name: worker-shut-down
+  injected: node-1 is shut down in order, without a cordon, for 150 s
+  cause: ['^node-1\|']
+  hold: 150s
+  notifies: true
+  inject: {shut-down: node-1}
+  heal: {power-on: node-1}
+
+- name: kubelet-fails-at-boot
+  injected: node-1 reboots, and its kubelet exits at each start because of a wrong flag, for 150 s
+  cause: ['^node-1\|']
+  hold: 150s
+  notifies: true
+  inject:
+    node-1: echo KUBELET_EXTRA_ARGS=--no-such-flag | install -D /dev/stdin /etc/default/kubelet
+    shut-down: node-1
+    wait: 20s
+    power-on: node-1
+  heal: {node-1: rm /etc/default/kubelet; systemctl restart kubelet}
+
+- name: worker-rebooted
+  injected: node-1 is shut down in order, without a cordon, and boots 45 s later
+  hold: 2m
+  inject: {shut-down: node-1, wait: 45s, power-on: node-1}
+
+- name: drained-node-shut-down
+  injected: node-1 is drained and shut down, for 150 s
+  hold: 150s
+  inject: {cp-1: drain node-1, shut-down: node-1}
+  heal: {power-on: node-1, cp-1: kubectl uncordon node-1}
+
 - name: node-removed
-  injected: node-1 is drained, removed from the cluster, and shut down; at the end it joins again
+  injected: node-1 is drained and removed from the cluster, and is shut down a minute later; at the end it joins again
+  hold: 2m
   inject:
     cp-1: drain node-1; kubectl delete node node-1
-    node-1: rm /etc/cni/net.d/10-podnetwork.conflist; ip link delete cni0 # its pods get other addresses when it joins again
+    wait: 1m
+    node-1: forget_pod_network
     shut-down: node-1
   heal:
     power-on: node-1

@@ -89,6 +89,20 @@ func (b backend) connect(ctx context.Context, self string, addresses map[string]
 		}
 		addresses[pods] = address
 	}
+	return disconnectDeleted(nodes.Items, addresses)
+}
+
+// disconnectDeleted removes the routes to the pods of nodes that no longer exist, as flannel does.
+func disconnectDeleted(nodes []corev1.Node, addresses map[string]string) error {
+	for pods, address := range addresses {
+		if slices.ContainsFunc(nodes, func(n corev1.Node) bool { return n.Spec.PodCIDR == pods }) {
+			continue
+		}
+		if err := runScript("ip route flush $PODS via $NODE", pods, address); err != nil {
+			return err
+		}
+		delete(addresses, pods)
+	}
 	return nil
 }
 
