@@ -122,7 +122,7 @@ test-faults: kubeadm-programs k3s-programs $(BIN)/prometheus $(BIN)/chronyd ## I
 
 # It renews the second table of docs/faults.md. With INTERACTIVE=1 the cluster stays, and you type which faults to inject.
 .PHONY: test-reasons
-test-reasons: kubeadm-programs $(BIN)/prometheus ## Inject faults into a cluster with VXLAN and nftables and look for their reasons, half an hour (ONLY=dns OUT=dir INTERACTIVE=1)
+test-reasons: kubeadm-programs $(BIN)/prometheus $(BIN)/flanneld $(BIN)/flannel-install-conf ## Inject faults into a cluster with flannel and nftables and look for their reasons, half an hour (ONLY=dns OUT=dir INTERACTIVE=1)
 	GRAPEVINE_TEST=reasons $(GO) test -count=1 -v -timeout 5h -run '^TestReasons$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m) $(if $(INTERACTIVE),-commands=/dev/tty)
 

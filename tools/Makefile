@@ -4,6 +4,7 @@
 kube         := kube-apiserver kube-controller-manager kube-proxy kube-scheduler kubeadm kubectl kubelet kubemark
 servers      := $(BIN)/etcd $(BIN)/helm $(BIN)/prometheus $(BIN)/promtool $(BIN)/promparse $(BIN)/promexpr $(BIN)/jsonschema $(BIN)/influxd-1.13 $(BIN)/nfpm $(BIN)/alertmanager-irc-relay $(addprefix $(BIN)/,$(kube))
 linter       := $(BIN)/golangci-lint
+flannel_pkg  := github.com/flannel-io/flannel
 build_server := CGO_ENABLED=0 $(GO) build
 
 .PHONY: tools
@@ -28,6 +29,19 @@ $(BIN)/coredns: tools/coredns/main.go tools/coredns/go.sum
 
 $(BIN)/kine: tools/kine/go.sum
 	cd tools/kine && $(build_server) -ldflags '-s -w' -o $@ github.com/k3s-io/kine
+	@touch $@
+
+# Two backends become empty packages: one needs a C compiler, and the other the SDK of a cloud. Its go.mod has the version, too.
+$(BIN)/flanneld: tools/flannel/go.sum
+	rm -rf $@.src && cp -r tools/flannel $@.src
+	cd $@.src && $(GO) mod vendor && for backend in udp tencentvpc; do \
+	  dir=vendor/$(flannel_pkg)/pkg/backend/$$backend; rm $$dir/* && echo "package $$backend" >$$dir/empty.go; \
+	done
+	cd $@.src && $(build_server) -ldflags '-s -w -X $(flannel_pkg)/pkg/version.Version=v0.28.10' -o $@ $(flannel_pkg)
+	@rm -r $@.src && touch $@
+
+$(BIN)/flannel-install-conf: tools/flannel/go.sum
+	cd tools/flannel && $(build_server) -ldflags '-s -w' -o $@ $(flannel_pkg)/cmd/install_conf
 	@touch $@
 
 $(BIN)/helm: tools/helm/go.sum

@@ -33,8 +33,8 @@ var (
 	files embed.FS
 	//go:embed kubeadm.yaml
 	kubeadmConfig string
-	//go:embed podnetwork.yaml
-	podNetworkManifest string
+	//go:embed workload.yaml
+	workloadManifest string
 )
 
 // Cluster has nodes with the control plane, cp-1 and so on, and workers, node-1 and so on. It ends with this program.
@@ -44,28 +44,15 @@ type Cluster struct {
 	Balancer *real.Process // in front of several API servers, or nil
 
 	controlPlanes int
-	network       Network
+	network       *Network
 	version       string // of Kubernetes
 }
-
-// Network says how pods and Services are connected.
-type Network struct {
-	backend   string // of the program podnetwork
-	proxyMode string // of kube-proxy
-}
-
-var (
-	// Routed has a route to the pods of each node, and kube-proxy in iptables mode.
-	Routed = Network{backend: "routes", proxyMode: "iptables"}
-	// Overlay has VXLAN tunnels between the nodes, and kube-proxy in nftables mode.
-	Overlay = Network{backend: "vxlan", proxyMode: "nftables"}
-)
 
 // Options describe a cluster.
 type Options struct {
 	ControlPlanes int // 0: 1
 	Workers       int
-	Network       Network  // the default is Routed
+	Network       *Network // the default is Routed
 	Programs      []string // further programs that the nodes have
 	// Disks has directories for some paths on some nodes, by the name of the node and the path.
 	Disks map[string]map[string]string
@@ -119,11 +106,15 @@ func (c *Cluster) Node(name string) *machine.Machine {
 }
 
 func (c *Cluster) start(ctx context.Context, furtherPrograms []string) error {
-	pauseImage, err := c.installPrograms(ctx, furtherPrograms)
+	plugin, err := c.network.install(c, ctx)
 	if err != nil {
 		return err
 	}
-	words := strings.NewReplacer("PAUSE_IMAGE", pauseImage, "BACKEND", c.network.backend, "APPS_REGISTRY", AppsRegistry)
+	pauseImage, err := c.installPrograms(ctx, furtherPrograms, imagesIn(plugin))
+	if err != nil {
+		return err
+	}
+	words := strings.NewReplacer("PAUSE_IMAGE", pauseImage, "APPS_REGISTRY", AppsRegistry)
 	err = c.Site.Boot(ctx, machine.System{
 		Files:    files,
 		Words:    words,
@@ -133,18 +124,21 @@ func (c *Cluster) start(ctx context.Context, furtherPrograms []string) error {
 	if err != nil {
 		return err
 	}
-	err = machine.TypeOnEach(ctx, c.Nodes, "sysctl -w net.ipv4.ip_forward=1 && ctr -n k8s.io images import /usr/"+imagesFile)
+	// Plugins install their programs in /opt/cni/bin, and Debian has its own in /usr/lib/cni.
+	err = machine.TypeOnEach(ctx, c.Nodes, `sysctl -w net.ipv4.ip_forward=1 &&
+		mkdir /opt/cni && ln -s /usr/lib/cni /opt/cni/bin &&
+		ctr -n k8s.io images import /usr/`+imagesFile)
 	if err != nil {
 		return err
 	}
-	return c.runKubeadm(ctx, words.Replace(podNetworkManifest))
+	return c.runKubeadm(ctx, plugin+"---\n"+words.Replace(workloadManifest))
 }
 
 // installPrograms installs the programs of the nodes, and the images for all of them. pauseImage is the name of the
 // image that the container runtime needs.
-func (c *Cluster) installPrograms(ctx context.Context, further []string) (pauseImage string, err error) {
+func (c *Cluster) installPrograms(ctx context.Context, further, pluginImages []string) (pauseImage string, err error) {
 	bin := filepath.Join(c.Site.Programs, "bin")
-	programs := []string{"kube", "etcd", "etcdctl", "coredns", "crictl", "podnetwork", "grapevine"}
+	programs := []string{"kube", "etcd", "etcdctl", "coredns", "crictl", "grapevine"}
 	if err := c.Site.Install("bin", append(programs, further...)...); err != nil {
 		return "", err
 	}
@@ -173,7 +167,7 @@ func (c *Cluster) installPrograms(ctx context.Context, further []string) (pauseI
 	if err != nil {
 		return "", fmt.Errorf("asking kubeadm for its images: %w", err)
 	}
-	images, err := imagesFor(strings.Fields(string(names)))
+	images, err := imagesFor(append(strings.Fields(string(names)), pluginImages...))
 	if err != nil {
 		return "", err
 	}

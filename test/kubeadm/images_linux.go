@@ -12,11 +12,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 )
-
-const podNetworkImage = "registry.example.internal/podnetwork:1"
 
 //go:embed layers.sh
 var layersScript string
@@ -28,9 +28,21 @@ type image struct {
 	entrypoint string // empty: pods say what they run
 }
 
-// imagesFor returns the images with the names that kubeadm expects.
+var imageField = regexp.MustCompile(`(?m)^ +image: (\S+)$`)
+
+// imagesIn returns the names of the images in a manifest.
+func imagesIn(manifest string) []string {
+	var names []string
+	for _, match := range imageField.FindAllStringSubmatch(manifest, -1) {
+		names = append(names, match[1])
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// imagesFor returns the images with the names that kubeadm and the network plugin expect.
 func imagesFor(names []string) ([]image, error) {
-	images := []image{{podNetworkImage, []string{"base", "podnetwork"}, "/podnetwork"}}
+	var images []image
 	for _, name := range names {
 		component, _, _ := strings.Cut(filepath.Base(name), ":")
 		i := image{name: name}
@@ -39,13 +51,15 @@ func imagesFor(names []string) ([]image, error) {
 			i.layers = []string{"base", "kube"}
 		case "kube-proxy":
 			i.layers = []string{"base", "kube", "iptables"}
-		case "etcd":
-			i.layers = []string{"base", "etcd"}
-		case "coredns", "pause":
+		case "flannel":
+			i.layers = []string{"base", "flannel", "iptables"}
+		case "etcd", "flannel-cni-plugin":
+			i.layers = []string{"base", component}
+		case "coredns", "pause", "podnetwork":
 			i.layers = []string{"base", component}
 			i.entrypoint = "/" + component
 		default:
-			return nil, fmt.Errorf("kubeadm expects the image %s, which this test cannot build", name)
+			return nil, fmt.Errorf("the cluster needs the image %s, which this test cannot build", name)
 		}
 		images = append(images, i)
 	}
@@ -59,9 +73,6 @@ func writeImages(ctx context.Context, path, programs string, images []image) err
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if err := runIn(ctx, dir, "/bin/sh", "-c", layersScript, "layers", programs); err != nil {
-		return err
-	}
 	file, err := os.Create(path)
 	if err != nil {
 		return err
@@ -74,7 +85,7 @@ func writeImages(ctx context.Context, path, programs string, images []image) err
 		var files []string
 		for _, layer := range image.layers {
 			if digests[layer] == "" {
-				if digests[layer], err = addLayer(ctx, archive, dir, layer); err != nil {
+				if digests[layer], err = addLayer(ctx, archive, dir, programs, layer); err != nil {
 					return fmt.Errorf("writing the layer %s: %w", layer, err)
 				}
 			}
@@ -116,8 +127,11 @@ func (i *image) config(layerIDs []string) []byte {
 	return config
 }
 
-// addLayer adds the directory of a layer as a file, and returns its digest.
-func addLayer(ctx context.Context, archive *tar.Writer, dir, layer string) (digest string, err error) {
+// addLayer creates a layer in dir, adds it as a file, and returns its digest.
+func addLayer(ctx context.Context, archive *tar.Writer, dir, programs, layer string) (digest string, err error) {
+	if err := runIn(ctx, dir, "/bin/sh", "-c", layersScript, "layers", programs, layer); err != nil {
+		return "", err
+	}
 	path := filepath.Join(dir, layer+".tar")
 	if err := runIn(ctx, dir, "tar", "--create", "--file="+path, "--owner=0", "--group=0", "--directory="+layer, "."); err != nil {
 		return "", err

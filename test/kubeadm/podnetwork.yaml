@@ -28,21 +28,7 @@ spec:
       containers:
         - name: podnetwork
           image: registry.example.internal/podnetwork:1
-          args: [--backend=BACKEND]
           env: [{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
           securityContext: {privileged: true}
           volumeMounts: [{name: host, mountPath: /host}]
       volumes: [{name: host, hostPath: {path: /}}]
----
-# Agents test the pod network between nodes that have pods.
-apiVersion: apps/v1
-kind: DaemonSet
-metadata: {name: workload, namespace: default}
-spec:
-  selector: {matchLabels: {app: workload}}
-  template:
-    metadata: {labels: {app: workload}}
-    spec:
-      terminationGracePeriodSeconds: 1
-      tolerations: [{operator: Exists}]
-      containers: [{name: workload, image: PAUSE_IMAGE}]

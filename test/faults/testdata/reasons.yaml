@@ -44,22 +44,26 @@
   screen: failed to get sandbox image
 
 - name: cni-program-missing
-  injected: the CNI program bridge is removed from node-3
-  inject: {node-3: mv /usr/lib/cni/bridge .}
-  heal: {node-3: mv bridge /usr/lib/cni/}
+  injected: the CNI program flannel is removed from node-3
+  inject: {node-3: mv /opt/cni/bin/flannel .}
+  heal: {node-3: mv flannel /opt/cni/bin/}
   deploys: true
   id: ^pod-start
   node: node-3
-  screen: failed to find plugin "bridge"
+  screen: failed to find plugin "flannel"
 
+# The rules of flannel accept its packets in the chain FORWARD of iptables, so the policy of that chain does no harm.
 - name: forward-policy-drop
-  injected: the policy of the chain FORWARD on node-1 is DROP
-  inject: {node-1: iptables --policy FORWARD DROP}
-  heal: {node-1: iptables --policy FORWARD ACCEPT}
+  injected: a new nftables table on node-1 has a forward chain with the policy drop
+  inject:
+    node-1: |
+      nft add table inet firewall
+      nft add chain inet firewall forward '{ type filter hook forward priority 0; policy drop; }'
+  heal: {node-1: nft delete table inet firewall}
   deploys: true
   id: ^overlay
   node: node-1
-  screen: FORWARD.{0,60}(?i:policy.{0,10}drop)|policy.{0,40}FORWARD.{0,40}(?i:drop)
+  screen: policy of chain forward .{0,40}drop
 
 - name: apiservice-without-backend
   injected: an APIService has no backend, and a namespace hangs in Terminating

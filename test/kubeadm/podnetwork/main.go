@@ -1,16 +1,15 @@
-// Command podnetwork is the network plugin of test/kubeadm: a pod on each node, as that of flannel is. When it
-// starts, it writes the configuration for the container runtime, and adds a route to the pods of each other node,
-// either directly or through a VXLAN tunnel.
+// Command podnetwork is a network plugin for test/kubeadm, with a pod on each node. When it starts, it writes the
+// configuration for the container runtime, and adds a route to the pods of each other node.
 package main
 
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"log"
 	"net/http"
 	"os"
+	"os/exec"
 	"os/signal"
 	"slices"
 	"syscall"
@@ -25,9 +24,9 @@ const (
 	configPath = hostRoot + "/etc/cni/net.d/10-podnetwork.conflist"
 )
 
-// config connects pods by a bridge. The MTU and the addresses of the node's pods are inserted.
+// config connects pods by a bridge. The addresses of the node's pods are inserted.
 const config = `{"cniVersion": "0.4.0", "name": "podnetwork", "plugins": [
-  {"type": "bridge", "bridge": "cni0", "mtu": %d, "isGateway": true, "hairpinMode": true, "ipam": {
+  {"type": "bridge", "bridge": "cni0", "isGateway": true, "hairpinMode": true, "ipam": {
     "type": "host-local", "ranges": [[{"subnet": %q}]], "routes": [{"dst": "0.0.0.0/0"}]}},
   {"type": "portmap", "capabilities": {"portMappings": true}}]}
 `
@@ -36,18 +35,12 @@ const config = `{"cniVersion": "0.4.0", "name": "podnetwork", "plugins": [
 const refreshInterval = 10 * time.Second
 
 func main() {
-	name := flag.String("backend", "routes", "how packets reach other nodes: routes or vxlan")
-	flag.Parse()
-	b, ok := backends[*name]
-	if !ok {
-		log.Fatalf("unknown backend %q", *name)
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	addresses := map[string]string{} // of nodes, by the addresses of their pods
 	for ctx.Err() == nil {
 		// It cannot reach the API server before kube-proxy has written its rules.
-		err := b.connect(ctx, os.Getenv("NODE_NAME"), addresses)
+		err := connect(ctx, os.Getenv("NODE_NAME"), addresses)
 		if err != nil {
 			log.Print(err)
 			time.Sleep(time.Second)
@@ -62,14 +55,10 @@ func main() {
 
 // connect connects the pods of the node self with those of all others. It repairs nothing that it has done before, as
 // that is in addresses: an operator does it by restarting this program.
-func (b backend) connect(ctx context.Context, self string, addresses map[string]string) error {
+func connect(ctx context.Context, self string, addresses map[string]string) error {
 	nodes, err := listNodes(ctx)
 	if err != nil {
 		return fmt.Errorf("listing the nodes: %w", err)
-	}
-	// This node comes first, because the routes to the others need its tunnel.
-	if i := slices.IndexFunc(nodes.Items, func(n corev1.Node) bool { return n.Name == self }); i > 0 {
-		nodes.Items[0], nodes.Items[i] = nodes.Items[i], nodes.Items[0]
 	}
 	for _, node := range nodes.Items {
 		pods := node.Spec.PodCIDR
@@ -80,9 +69,9 @@ func (b backend) connect(ctx context.Context, self string, addresses map[string]
 		case addresses[pods] == address:
 			continue
 		case node.Name == self:
-			err = b.setUp(pods, address)
+			err = os.WriteFile(configPath, fmt.Appendf(nil, config, pods), 0o644)
 		default:
-			err = runScript(b.peerScript, pods, address)
+			err = changeRoute("replace", pods, address)
 		}
 		if err != nil {
 			return err
@@ -98,10 +87,21 @@ func disconnectDeleted(nodes []corev1.Node, addresses map[string]string) error {
 		if slices.ContainsFunc(nodes, func(n corev1.Node) bool { return n.Spec.PodCIDR == pods }) {
 			continue
 		}
-		if err := runScript("ip route flush $PODS via $NODE", pods, address); err != nil {
+		if err := changeRoute("flush", pods, address); err != nil {
 			return err
 		}
 		delete(addresses, pods)
+	}
+	return nil
+}
+
+// changeRoute runs ip route with the programs of this node, since the image has none.
+func changeRoute(verb, pods, address string) error {
+	cmd := exec.Command("/bin/ip", "route", verb, pods, "via", address)
+	cmd.Dir = "/"
+	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: hostRoot}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("changing the route to the pods of %s: %w: %s", address, err, out)
 	}
 	return nil
 }

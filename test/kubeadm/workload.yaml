@@ -1,0 +1,12 @@
+# Agents test the pod network between nodes that have pods.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: workload, namespace: default}
+spec:
+  selector: {matchLabels: {app: workload}}
+  template:
+    metadata: {labels: {app: workload}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      tolerations: [{operator: Exists}]
+      containers: [{name: workload, image: PAUSE_IMAGE}]

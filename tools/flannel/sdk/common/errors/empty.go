@@ -1,0 +1,2 @@
+// Package errors is empty: it only lets the go command resolve the imports of flannel.
+package errors
