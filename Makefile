@@ -124,7 +124,7 @@ test-faults: kubeadm-programs k3s-programs $(BIN)/prometheus $(BIN)/chronyd ## I
 .PHONY: test-reasons
 test-reasons: kubeadm-programs $(BIN)/prometheus $(BIN)/flanneld $(BIN)/flannel-install-conf ## Inject faults into a cluster with flannel and nftables and look for their reasons, half an hour (ONLY=dns OUT=dir INTERACTIVE=1)
 	GRAPEVINE_TEST=reasons $(GO) test -count=1 -v -timeout 5h -run '^TestReasons$$/($(ONLY))' ./test/faults \
-	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m) $(if $(INTERACTIVE),-commands=/dev/tty)
+	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m) -routine=$(or $(ROUTINE),1m) $(if $(INTERACTIVE),-commands=/dev/tty)
 
 .PHONY: kubeadm-programs
 kubeadm-programs: build $(BIN)/etcd $(BIN)/etcdctl $(BIN)/crictl $(BIN)/coredns $(BIN)/helm $(addprefix $(BIN)/,$(kube)) packages

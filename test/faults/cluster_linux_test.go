@@ -30,6 +30,7 @@ type cluster struct {
 	etcdDisk   *real.SlowDisk // of cp-1
 	fileServer *real.SlowDisk // of node-2, as a server of files would have it
 	test       *testing.T     // the whole run
+	values     string         // the argument of helm for the values of the chart
 
 	clients  map[string]*http.Client // by node; they connect from there
 	first    string                  // the first node with a control plane
@@ -43,7 +44,7 @@ func startCluster(t *testing.T) *cluster {
 	memory, err := os.MkdirTemp("/dev/shm", "grapevine-faults-") //nolint:usetesting // t.TempDir is on a disk
 	try.Must(t, err)
 	t.Cleanup(func() { try.Must(t, os.RemoveAll(memory)) })
-	c := &cluster{test: t}
+	c := &cluster{test: t, values: values}
 	c.etcdDisk = startSlowDisk(t, memory)
 	c.fileServer = startSlowDisk(t, memory)
 	disks := map[string]map[string]string{

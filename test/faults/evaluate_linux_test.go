@@ -32,6 +32,7 @@ func TestEvaluate(t *testing.T) {
 		samples     map[string][]sample
 		timeToCause time.Duration
 		falseCauses []string
+		losesCause  bool
 	}{
 		"the slowest agent counts": {
 			fault:       withCause,
@@ -51,6 +52,12 @@ func TestEvaluate(t *testing.T) {
 			fault:       withCause,
 			samples:     map[string][]sample{"a": slices.Delete(namesAfter(7), 5, 20)},
 			timeToCause: 5 * time.Second,
+		},
+		"the cause ends before the fault": {
+			fault:       withCause,
+			samples:     map[string][]sample{"a": answers(func(second int) sample { return sample{namesFault: second >= 7 && second < 30} })},
+			timeToCause: 7 * time.Second,
+			losesCause:  true,
 		},
 		"a false cause": {
 			fault: withCause,
@@ -93,8 +100,8 @@ func TestEvaluate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rec := &recording{fault: test.fault, samples: test.samples}
 			got := rec.evaluate(t, healed)
-			if got.timeToCause != test.timeToCause || !slices.Equal(got.falseCauses, test.falseCauses) {
-				t.Errorf("got %+v, want %v and %q", got, test.timeToCause, test.falseCauses)
+			if got.timeToCause != test.timeToCause || !slices.Equal(got.falseCauses, test.falseCauses) || got.losesCause != test.losesCause {
+				t.Errorf("got %+v, want %v, %q and %t", got, test.timeToCause, test.falseCauses, test.losesCause)
 			}
 		})
 	}

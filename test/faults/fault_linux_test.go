@@ -28,7 +28,8 @@ type fault struct {
 	Hold    time.Duration // until a fault of the first table is ended; 0: 50 s
 	Heal    script        // if it is empty, an operator ends a fault that has Cause or ID, and others end by themselves
 
-	// Notifies means that a fault of the first table has to send a critical notification. Others with Cause may send one.
+	// Notifies means that a fault of the first table has to send a critical notification, and to be the first cause at
+	// its end. Others with Cause may send one.
 	Notifies bool
 
 	// Cause has regular expressions of NODE|CHECK|SUBJECT. One of them matches the problems that name the fault. Without
@@ -95,16 +96,9 @@ var faultFiles = []string{"etcd", "controlplane", "nodes", "network", "machines"
 func readFaults(names ...string) ([]fault, error) {
 	var all []fault
 	for _, name := range names {
-		path := "testdata/" + name + ".yaml"
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
-		}
 		var faults []fault
-		decoder := yaml.NewDecoder(bytes.NewReader(text))
-		decoder.KnownFields(true)
-		if err := decoder.Decode(&faults); err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
+		if err := readTestdata(name, &faults); err != nil {
+			return nil, err
 		}
 		for _, f := range faults {
 			if f.Deploys {
@@ -115,4 +109,19 @@ func readFaults(names ...string) ([]fault, error) {
 		}
 	}
 	return all, nil
+}
+
+// readTestdata reads testdata/NAME.yaml.
+func readTestdata[T any](name string, content *T) error {
+	path := "testdata/" + name + ".yaml"
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder.KnownFields(true)
+	if err := decoder.Decode(content); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
 }

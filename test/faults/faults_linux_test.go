@@ -16,7 +16,7 @@ import (
 var (
 	out             = flag.String("out", "../../bin/faults", "directory of the recordings")
 	healthyDuration = flag.Duration("healthy", time.Minute, "how long the healthy cluster is watched")
-	routineDuration = flag.Duration("routine", time.Minute, "how long the routine of operators is repeated")
+	routineDuration = flag.Duration("routine", time.Minute, "how long the routine of operators and the messy day last")
 )
 
 func TestFaults(t *testing.T) {
@@ -24,11 +24,15 @@ func TestFaults(t *testing.T) {
 	inFiles, err := readFaults(faultFiles...)
 	try.Must(t, err)
 	c := startCluster(t)
-	inThisCluster := slices.Concat(c.withoutFaults(), inFiles) // first, because agents report for minutes what a fault has restarted
+	withoutFaults := c.withoutFaults()
 	inOtherClusters := c.inOtherClusters(t)
-	all := slices.Concat(inThisCluster, inOtherClusters)
+	all := slices.Concat(withoutFaults, inFiles, inOtherClusters)
+	for _, f := range withoutFaults { // first, because agents report for minutes what a fault has restarted
+		c.run(t, f, all)
+	}
+	t.Run("messy-day", c.testMessyDay)
 	var measured, unmeasured []fault
-	for _, f := range inThisCluster {
+	for _, f := range inFiles {
 		if f.onlyTestsAdvice() {
 			unmeasured = append(unmeasured, f)
 		} else {

@@ -17,12 +17,6 @@ import (
 // withConditions lets the agents set node conditions almost at once.
 const withConditions = "--set=nodeConditions=true --set='args={--kubernetes.node-conditions-after=5s}'"
 
-// listConditions prints NODE TYPE=STATUS ... for each node.
-const listConditions = `kubectl get nodes --output=jsonpath='{range .items[*]}{.metadata.name}{range .status.conditions[*]} {.type}={.status}{end}{"\n"}{end}'`
-
-// falseCondition matches the conditions of the agents, such as StorageReady, but not the kubelet's Ready.
-const falseCondition = `\wReady=False`
-
 // testHealthyOverlay also verifies that the cluster has the network that the other tests are meant for.
 func (c *cluster) testHealthyOverlay(t *testing.T) {
 	const usesOverlay = "ip route | grep 'dev flannel.1' && nft list chain ip kube-proxy services"
@@ -38,18 +32,18 @@ func (c *cluster) testHealthyOverlay(t *testing.T) {
 // testHarmlessApplications lets teams make their own mistakes and wait for their own work, all at the same time.
 func (c *cluster) testHarmlessApplications(t *testing.T) {
 	ctx := context.WithoutCancel(t.Context()) // also for the cleanup
-	c.enableConditions(t)
+	c.enableConditions(t, withConditions)
 	c.startRegistry(t)
 	mistakes, err := os.ReadFile("testdata/harmless.sh")
 	try.Must(t, err)
 	t.Cleanup(func() {
 		try.Must(t, errors.Join(
-			c.do(ctx, typed(c.first, "kubectl delete namespace team-a team-b --wait=false; kubectl delete networkpolicy default-deny")),
+			c.do(ctx, typed(c.first, "delete_applications; kubectl delete networkpolicy default-deny")),
 			machine.TypeOnEach(ctx, c.Nodes, "crictl rmi "+kubeadm.AppsRegistry+"/large:1; nft delete table ip isolation"),
 		))
 	})
 	c.expectNoAlarm(t, "harmless-applications", func() error {
-		return errors.Join(c.denyByDefault(ctx), c.do(ctx, typed(c.first, "registry="+kubeadm.AppsRegistry+"\n"+string(mistakes))))
+		return errors.Join(c.denyByDefault(ctx), c.do(ctx, typed(c.first, string(mistakes))))
 	})
 }
 
@@ -100,24 +94,34 @@ func (c *cluster) testAutoscaler(t *testing.T) {
 		typed(node.Name, "until curl -fs "+agentURL+"/api/v1/status; do sleep 1; done"),
 		wait(30 * time.Second),
 	}
-	c.enableConditions(t)
+	c.enableConditions(t, withConditions)
 	c.expectNoAlarm(t, "harmless-autoscaler", func() error { return c.do(t.Context(), steps...) })
 }
 
-// enableConditions changes the values of the chart until the end of the test.
-func (c *cluster) enableConditions(t *testing.T) {
+// enableConditions adds values of the chart that switch on node conditions, until the end of the test.
+func (c *cluster) enableConditions(t *testing.T, values ...string) {
 	ctx := context.WithoutCancel(t.Context())
+	t.Cleanup(func() { try.Must(t, c.changeValues(ctx)) })
+	try.Must(t, c.changeValues(ctx, values...))
+	try.Must(t, c.do(ctx, typed(c.first, "kubectl wait nodes --all --for=condition=NetworkingReady --timeout="+patience.String())))
+}
+
+// changeValues replaces all agents at once by ones that have these values beside those of the cluster. Later rollouts
+// replace one at a time again.
+func (c *cluster) changeValues(ctx context.Context, further ...string) error {
 	const chart = "deploy/helm/grapevine"
 	const allAtOnce = "--set=updateStrategy.rollingUpdate.maxUnavailable=100%"
-	t.Cleanup(func() { try.Must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce)) })
-	try.Must(t, c.UpgradeGrapevine(ctx, chart, ignoreClock, allAtOnce, withConditions))
-	try.Must(t, c.do(ctx, typed(c.first, "kubectl wait nodes --all --for=condition=NetworkingReady --timeout="+patience.String())))
+	values := strings.Join(append([]string{c.values}, further...), " ")
+	if err := c.UpgradeGrapevine(ctx, chart, values, allAtOnce); err != nil {
+		return err
+	}
+	return c.UpgradeGrapevine(ctx, chart, values)
 }
 
 // expectNoAlarm fails the test for each cause, notification and false node condition while work runs.
 func (c *cluster) expectNoAlarm(t *testing.T, name string, work func() error) {
 	reported := c.awaitRecovery(t)
-	inbox := c.startAlerting(t)
+	inbox := c.startAlerting(t, c.observer)
 	dir := createRecordingDir(t, name)
 	began := time.Now()
 	done := make(chan error, 1)
@@ -144,12 +148,12 @@ func (c *cluster) expectNoAlarm(t *testing.T, name string, work func() error) {
 				reportOnce(cause.ID, node+" names a cause: "+cause.Text)
 			}
 		}
-		conditions, err := c.Node(c.first).Type(t.Context(), listConditions)
+		nodes, err := c.listNodes(t.Context())
 		if err != nil {
 			reportOnce("no conditions", err.Error())
 		}
-		if matchesAny([]string{falseCondition}, conditions) {
-			reportOnce("condition", "a condition is false:\n"+conditions)
+		for _, condition := range falseConditions(nodes) {
+			reportOnce("condition", "a condition is false: "+condition.problem)
 		}
 	}
 	for _, notification := range slices.Concat(inbox.Received("pager"), inbox.Received("tickets")) {

@@ -27,7 +27,7 @@ const ignoreClock = `--set-json='ignore=[{"check": "clock", "subject": "kernel",
 // TestReasons uses a cluster with flannel. No subtest depends on the success of an earlier one.
 func TestReasons(t *testing.T) {
 	need.Target(t, "reasons", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "script")
-	c := &cluster{test: t, Cluster: kubeadm.NeedCluster(t, kubeadm.Options{Workers: 3, Network: kubeadm.Flannel})}
+	c := &cluster{test: t, values: ignoreClock, Cluster: kubeadm.NeedCluster(t, kubeadm.Options{Workers: 3, Network: kubeadm.Flannel})}
 	c.watch(c.Nodes, "node-2")
 	try.Must(t, c.InstallGrapevine(t.Context(), ignoreClock))
 	if *commands != "" {
@@ -49,6 +49,7 @@ func (c *cluster) runMatching(t *testing.T, pattern *regexp.Regexp) {
 	}
 	run("healthy-overlay", c.testHealthyOverlay)
 	run("harmless-applications", c.testHarmlessApplications)
+	run("messy-day", c.testMessyDay)
 	all, err := readFaults("reasons")
 	if err != nil {
 		t.Error(err)

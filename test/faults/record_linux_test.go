@@ -108,13 +108,13 @@ func saveAnswer(dir string, after time.Duration, text string) error {
 	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("t%02.0f.json", after.Seconds())), []byte(text), 0o644)
 }
 
-// startAlerting starts a Prometheus that scrapes the observer, and an Alertmanager.
-func (c *cluster) startAlerting(t *testing.T) *real.Inbox {
+// startAlerting starts a Prometheus that scrapes a node, and an Alertmanager.
+func (c *cluster) startAlerting(t *testing.T, node string) *real.Inbox {
 	inbox := real.NeedInbox(t)
 	// Alertmanager need not wait for further alerts of the same cause.
 	config := strings.Replace(inbox.Config, "group_wait: 30s", "group_wait: 1s", 1)
 	alertmanagerURL := real.NeedAlertmanager(t, config)
-	real.NeedPrometheus(t, real.ScrapeConfig(t, c.forward(t, c.observer), alertmanagerURL))
+	real.NeedPrometheus(t, real.ScrapeConfig(t, c.forward(t, node), alertmanagerURL))
 	return inbox
 }
 

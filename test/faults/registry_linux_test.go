@@ -3,7 +3,6 @@ package faults
 import (
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -33,20 +32,13 @@ func (c *cluster) startRegistry(t *testing.T) {
 	try.Must(t, err)
 	layer := manifest.Layers[0]
 
-	var listener net.Listener
-	try.Must(t, c.Site.Gateway.Do(func() (err error) {
-		listener, err = net.Listen("tcp", kubeadm.AppsRegistry)
-		return err
-	}))
 	images := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	c.serveAtGateway(t, kubeadm.AppsRegistry, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, layer.Digest.Hex) {
 			w = slowWriter{ResponseWriter: w, timePerByte: pullSeconds * time.Second / time.Duration(layer.Size)}
 		}
 		images.ServeHTTP(w, r)
-	})}
-	go func() { _ = server.Serve(listener) }() // ends with Close
-	t.Cleanup(func() { try.Must(t, server.Close()) })
+	}))
 
 	tag, err := name.NewTag(kubeadm.AppsRegistry+"/large:1", name.Insecure)
 	try.Must(t, err)

@@ -24,13 +24,14 @@ type result struct {
 	// falseCauseTolerance. If nothing was injected, they are the results that have changed, and
 	// for a fault with explanations the findings that have none.
 	falseCauses []string
+	losesCause  bool          // an agent that had named the fault first no longer did so at its end
 	timeToClear time.Duration // from the end of the fault until all answers were clear; 0: never
 	pages       int
 }
 
 // measure holds a fault for a fixed time, while Prometheus watches the cluster.
 func (c *cluster) measure(t *testing.T, f fault) result {
-	inbox := c.startAlerting(t)
+	inbox := c.startAlerting(t, c.observer)
 	rec := c.record(t, f, func(rec *recording) { time.Sleep(time.Until(rec.began.Add(cmp.Or(f.Hold, 50*time.Second)))) })
 	if rec.hasSmokeProblem() {
 		c.smokeDisturbed = rec.began.Add(rec.healed)
@@ -61,6 +62,10 @@ func (rec *recording) evaluate(t *testing.T, healed time.Duration) result {
 		}
 		timeToCause, ok := findTimeToCause(samples)
 		r.timeToCause = max(r.timeToCause, timeToCause)
+		if ok && !samples[len(samples)-1].namesFault {
+			t.Logf("%s no longer names the cause first at the end", node)
+			r.losesCause = true
+		}
 		if !ok && len(rec.fault.Cause) > 0 {
 			t.Logf("%s has never named the cause first", node)
 			allNameFault = false
@@ -155,6 +160,8 @@ func (r *result) complaint(f fault) string {
 		return fmt.Sprintf("%d pages were sent, at most %d are right", r.pages, maxPages)
 	case hasCause && r.timeToCause == 0:
 		return "not all agents have named the cause first"
+	case f.Notifies && r.losesCause:
+		return "the cause has ended before the fault"
 	case f.Notifies && r.pages == 0:
 		return "no page was sent"
 	case !hasCause && len(r.falseCauses) > 0:

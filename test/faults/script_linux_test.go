@@ -18,12 +18,17 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
-//go:embed testdata/functions.sh
-var shellFunctions string
+var (
+	//go:embed testdata/functions.sh
+	shellFunctions string
+	//go:embed testdata/applications.sh
+	applicationFunctions string
+)
 
 // script has actions that are done one after the other. In YAML it is a map, or a list of maps if a key repeats:
 //
 //	cp-1 cp-2: COMMANDS   are typed on these nodes, and may call testdata/functions.sh
+//	all: COMMANDS         are typed on all nodes
 //	power-off: cp-1 cp-2  is done to these machines: see machineActions
 //	separate: cp-1 cp-2   cuts the links between these nodes and the others
 //	site: heal the disks  see siteActions
@@ -65,6 +70,9 @@ var siteActions = map[string]action{
 	"write the manifests of the controller managers as the runbook says": rewriteControllerManagers,
 }
 
+// allNodes stands for the names of all nodes.
+const allNodes = "all"
+
 // nodeNames matches the names of one or more nodes.
 var nodeNames = regexp.MustCompile(`^((cp|node)-[1-3]( |$))+$`)
 
@@ -93,6 +101,7 @@ func (s *script) UnmarshalYAML(node *yaml.Node) error {
 
 // parseAction returns nil if there is no such action.
 func parseAction(key, value string) action {
+	isPlace := key == allNodes || nodeNames.MatchString(key)
 	switch {
 	case key == "site":
 		return siteActions[value]
@@ -100,7 +109,7 @@ func parseAction(key, value string) action {
 		if duration, err := time.ParseDuration(value); err == nil {
 			return wait(duration)
 		}
-	case nodeNames.MatchString(key) && value != "":
+	case isPlace && value != "":
 		return typed(key, value)
 	case key == "separate" && nodeNames.MatchString(value):
 		return change(func(c *cluster) { c.separate(value) })
@@ -130,7 +139,7 @@ func (s script) run(ctx context.Context, c *cluster, shellOptions string) error 
 func typed(nodes, commands string) action {
 	return func(ctx context.Context, c *cluster, shellOptions string) error {
 		return machine.OnEach(c.machines(nodes), func(m *machine.Machine) error {
-			if err := m.WriteFile("/root/functions.sh", shellFunctions); err != nil {
+			if err := m.WriteFile("/root/functions.sh", shellFunctions+applicationFunctions); err != nil {
 				return err
 			}
 			_, err := m.Type(ctx, shellOptions+". ./functions.sh; "+commands)
@@ -140,6 +149,9 @@ func typed(nodes, commands string) action {
 }
 
 func (c *cluster) machines(names string) []*machine.Machine {
+	if names == allNodes {
+		return c.Nodes
+	}
 	var all []*machine.Machine
 	for name := range strings.FieldsSeq(names) {
 		all = append(all, c.Node(name))

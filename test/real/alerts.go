@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
 )
@@ -45,6 +46,7 @@ type Notification struct {
 	Receiver, Status string
 	Alerts           []struct {
 		Status              string
+		StartsAt            time.Time
 		Labels, Annotations map[string]string
 	}
 }
@@ -60,17 +62,8 @@ type Inbox struct {
 // NeedInbox starts an Inbox that ends with the test.
 func NeedInbox(tb testing.TB) *Inbox {
 	tb.Helper()
-	in := &Inbox{received: map[string][]Notification{}}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var n Notification
-		if err := json.NewDecoder(r.Body).Decode(&n); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		in.mu.Lock()
-		defer in.mu.Unlock()
-		in.received[n.Receiver] = append(in.received[n.Receiver], n)
-	}))
+	in := &Inbox{}
+	server := httptest.NewServer(in)
 	tb.Cleanup(server.Close)
 	example, err := os.ReadFile(alertsFile(tb, "alertmanager.yaml"))
 	if err != nil {
@@ -85,6 +78,21 @@ func NeedInbox(tb testing.TB) *Inbox {
 		in.Config = strings.ReplaceAll(in.Config, url, server.URL)
 	}
 	return in
+}
+
+// ServeHTTP keeps a notification.
+func (in *Inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var n Notification
+	if err := json.NewDecoder(r.Body).Decode(&n); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.received == nil {
+		in.received = map[string][]Notification{}
+	}
+	in.received[n.Receiver] = append(in.received[n.Receiver], n)
 }
 
 // Received returns the notifications for a receiver, such as "pager".

@@ -81,6 +81,9 @@ forget_pod_network() { rm /etc/cni/net.d/*; ip link delete cni0; }
 # drop_pods_of ADDRESS drops packets from the pods of another node.
 drop_pods_of() { iptables -t raw -A PREROUTING -i eth0 -s $(ip route show via $1 | cut -d ' ' -f 1) -j DROP; }
 
+# pause_image has the program /pause. With the arguments "exit 1" it fails.
+pause_image() { kubectl get daemonset workload --output=jsonpath='{..image}'; }
+
 # deploy_application starts a pod on each worker.
 deploy_application() {
 	kubectl create --filename=- <<END
@@ -96,7 +99,7 @@ spec:
       terminationGracePeriodSeconds: 1
       topologySpreadConstraints:
         - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: shop}}}
-      containers: [{name: shop, image: "$(kubectl get daemonset workload --output=jsonpath='{..image}')"}]
+      containers: [{name: shop, image: "$(pause_image)"}]
 END
 	kubectl expose deployment shop --port=80
 }
