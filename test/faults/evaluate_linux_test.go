@@ -125,6 +125,26 @@ func TestReasonOfFault(t *testing.T) {
 	}
 }
 
+func TestAllowedWarning(t *testing.T) {
+	reboot := fault{Warning: "^silent"}
+	for name, test := range map[string]struct {
+		fault    fault
+		id       string
+		severity health.Status
+		want     bool
+	}{
+		"the warning":     {fault: reboot, id: "silent", severity: health.Warning, want: true},
+		"it is critical":  {fault: reboot, id: "silent", severity: health.Critical},
+		"another warning": {fault: reboot, id: "dns", severity: health.Warning},
+		"another fault":   {id: "silent", severity: health.Warning},
+	} {
+		cause := diagnosis.Cause{Group: diagnosis.Group{ID: test.id}, Severity: test.severity}
+		if got := test.fault.allows(cause); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
 // A finding is true only while the task that explains it is done, and shortly after.
 func TestFalseFindings(t *testing.T) {
 	began := time.Now()

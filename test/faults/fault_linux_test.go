@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/kubeadm"
 )
 
@@ -37,6 +38,8 @@ type fault struct {
 	Cause []string
 	// Reason is a part of the reason of those problems. It is needed if their subjects may have other problems, too.
 	Reason string
+	// Warning is a regular expression for the ID of another cause that is true, as long as it is only a warning.
+	Warning string
 	// ID is a regular expression for the ID of the first cause. An operator waits for this cause, and afterwards nothing
 	// may be critical or unknown.
 	ID string
@@ -76,6 +79,12 @@ func (f fault) isNamedBy(group diagnosis.Group) bool {
 	return slices.ContainsFunc(group.Problems(), func(p diagnosis.Problem) bool {
 		return matchesAny(f.Cause, p.Node+"|"+p.Check+"|"+p.Subject) && strings.Contains(p.Reason, f.Reason)
 	})
+}
+
+// allows reports whether a cause is true during the fault.
+func (f fault) allows(cause diagnosis.Cause) bool {
+	isTrueWarning := f.Warning != "" && cause.Severity == health.Warning && matchesAny([]string{f.Warning}, cause.ID)
+	return isTrueWarning || f.isNamedBy(cause.Group)
 }
 
 // isExpected reports whether a cause has the ID, the node, the details and the last error of the fault.

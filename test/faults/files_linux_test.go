@@ -33,7 +33,7 @@ func TestFaultsAreComplete(t *testing.T) {
 		if !isComplete {
 			t.Errorf("a field is missing: %+v", f)
 		}
-		for _, pattern := range slices.Concat(f.Cause, []string{f.ID, f.Screen}) {
+		for _, pattern := range slices.Concat(f.Cause, []string{f.ID, f.Warning, f.Screen}) {
 			if _, err := regexp.Compile(pattern); err != nil {
 				t.Errorf("%s: %v", f.Name, err)
 			}

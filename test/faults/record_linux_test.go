@@ -173,7 +173,7 @@ func (rec *recording) latestCauses(node string) []diagnosis.Cause {
 func (rec *recording) add(node string, now time.Duration, status *diagnosis.Status) {
 	s := sample{time: now, isClear: true}
 	for _, cause := range status.Causes {
-		if !rec.fault.isNamedBy(cause.Group) && !rec.isKnown(cause.ID) {
+		if !rec.fault.allows(cause) && !rec.isKnown(cause.ID) {
 			s.falseCauses = append(s.falseCauses, cause.ID)
 		}
 	}

@@ -28,15 +28,20 @@
 
 - name: worker-shut-down
   injected: node-1 is shut down in order, without a cordon, for 150 s
-  cause: ['^node-1\|']
+  cause: ['^node-1\|silent']
+  reason: was shut down and has not come back
+  warning: &reboot ^silent # if a DNS server was there
   hold: 150s
   notifies: true
   inject: {shut-down: node-1}
-  heal: {power-on: node-1}
+  skips: [off on purpose]
+  after: {look at its console: {power-on: node-1}}
 
 - name: kubelet-fails-at-boot
   injected: node-1 reboots, and its kubelet exits at each start because of a wrong flag, for 150 s
-  cause: ['^node-1\|']
+  cause: ['^node-1\|silent']
+  reason: is up, but its kubelet does not run
+  warning: *reboot
   hold: 150s
   notifies: true
   inject:
@@ -44,10 +49,11 @@
     shut-down: node-1
     wait: 20s
     power-on: node-1
-  heal: {node-1: rm /etc/default/kubelet; systemctl restart kubelet}
+  after: {what the log names: {node-1: rm /etc/default/kubelet; systemctl restart kubelet}}
 
 - name: worker-rebooted
   injected: node-1 is shut down in order, without a cordon, and boots 45 s later
+  warning: *reboot
   hold: 2m
   inject: {shut-down: node-1, wait: 45s, power-on: node-1}
 
