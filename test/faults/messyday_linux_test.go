@@ -33,6 +33,9 @@ func readMessyDay(t *testing.T) messyDay {
 // conditionsLikeMessages lets the agents set a node condition as early as they send a critical message.
 const conditionsLikeMessages = "--set=nodeConditions=true --set='args={--kubernetes.node-conditions-after=30s}'"
 
+// dayOptions let kubectl use the API server of its node. The balancer ends connections when the processors are busy.
+const dayOptions = `set -e; kubectl() { command kubectl --server=https://$HOSTNAME:6443 "$@"; }; `
+
 // testMessyDay fails for each critical message and each false node condition that no explanation declares as true.
 // Warnings, and causes that end before they are sent, may appear.
 func (c *cluster) testMessyDay(t *testing.T) {
@@ -40,7 +43,7 @@ func (c *cluster) testMessyDay(t *testing.T) {
 	c.awaitRecovery(t)
 	c.startRegistry(t)
 	webhook := c.startWebhook(t)
-	try.Must(t, c.inject(t.Context(), day.Prepare))
+	try.Must(t, day.Prepare.run(t.Context(), c, dayOptions))
 	c.enableConditions(t, conditionsLikeMessages, "--set='webhooks={"+webhookURL+"}'")
 	inbox := c.startAlerting(t, c.first)
 
@@ -78,21 +81,21 @@ func (c *cluster) testMessyDay(t *testing.T) {
 // liveMessyDay does all tasks once, and repeats them as often as they fit into the duration.
 func (c *cluster) liveMessyDay(ctx context.Context, day messyDay, duration time.Duration) error {
 	end := time.Now().Add(duration)
-	if err := c.inject(ctx, day.Begin); err != nil {
+	if err := day.Begin.run(ctx, c, dayOptions); err != nil {
 		return err
 	}
 	for fits := true; fits; {
 		began := time.Now()
 		for _, next := range day.Tasks {
 			c.test.Logf("%s: %s", time.Now().Format(time.TimeOnly), next.Name)
-			if err := c.inject(ctx, next.Do); err != nil {
+			if err := next.Do.run(ctx, c, dayOptions); err != nil {
 				return fmt.Errorf("%s: %w", next.Name, err)
 			}
 		}
 		fits = time.Since(began) < time.Until(end)
 	}
 	time.Sleep(time.Until(end))
-	return c.inject(ctx, day.Verify)
+	return day.Verify.run(ctx, c, dayOptions)
 }
 
 // falseCauseIDs returns all that any agent has named, however briefly.
