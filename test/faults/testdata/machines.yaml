@@ -53,7 +53,7 @@
 
 - name: worker-rebooted
   injected: node-1 is shut down in order, without a cordon, and boots 45 s later
-  warning: *reboot
+  warning: ^(silent|dns|pods) # the last two if a DNS server was there, and if the node has rebooted shortly before
   hold: 2m
   inject: {shut-down: node-1, wait: 45s, power-on: node-1}
 
@@ -61,7 +61,7 @@
   injected: node-1 is drained and shut down, for 150 s
   hold: 150s
   inject: {cp-1: drain node-1, shut-down: node-1}
-  heal: {power-on: node-1, cp-1: kubectl uncordon node-1}
+  heal: {power-on: node-1, node-1: await_probes, cp-1: kubectl uncordon node-1}
 
 - name: node-removed
   injected: node-1 is drained and removed from the cluster, and is shut down a minute later; at the end it joins again
