@@ -9,8 +9,8 @@ import (
 
 // FailedNode is what another agent has found out about a node on which neither the agent nor the kubelet works.
 type FailedNode struct {
-	Node           string     `json:"node"`                      // the name of its agent, or else of its Node
-	KubernetesNode string     `json:"kubernetes_node,omitempty"` // the name of its Node, if that is another one
+	Node           string     `json:"node"`                      // the name of its agent, or else its name in Kubernetes
+	KubernetesNode string     `json:"kubernetes_node,omitempty"` // its name in Kubernetes, if that is another one
 	Address        string     `json:"address,omitempty"`         // at which it was probed
 	Form           fault.Form `json:"form"`                      // shut-down, down, kubelet-stopped, kubelet-silent or not-ready
 	Details        string     `json:"details"`                   // what was seen
