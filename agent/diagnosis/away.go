@@ -52,7 +52,7 @@ func (c *clusterState) mayBeRebooting(p *problem) bool {
 // unless something that had failed before makes it worse.
 func (c *clusterState) severityOf(g *Group) health.Status {
 	isReboot := !slices.ContainsFunc(g.problems, func(p *problem) bool { return !c.mayBeRebooting(p) })
-	if isReboot && !g.hasEffectBefore(g.Since.Add(-shortDelay)) {
+	if isReboot && !g.hasEffectBefore(g.Since.Add(-g.problems[0].delay())) {
 		return g.Status
 	}
 	return g.worst

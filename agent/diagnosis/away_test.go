@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -79,5 +80,19 @@ func TestFailedNodes(t *testing.T) {
 	}
 	if c := s.Causes[1]; c.Next[0].Command != "journalctl --no-pager -u kubelet -n 50" || s.Time.Sub(c.Since) != 10*time.Minute {
 		t.Errorf("since %v, steps: %+v", c.Since, c.Next)
+	}
+}
+
+// The agent of a node that has rebooted has not seen it go.
+func TestOwnBootExplainsWhatOthersHaveMissed(t *testing.T) {
+	for self, want := range map[string]string{"n2": "warning: n2 is starting up (1)", "n1": "critical: x (0)"} {
+		s := parseExample(t, `
+			29m50s n2 away
+			29m n1 critical dns 10.244.2.3:53 blames=any@n2`)
+		s.Node = self
+		s.Away[0].Maintenance = string(check.Starting)
+		if prepared.Fresh().Diagnose(s); verdict(s) != want {
+			t.Errorf("on %s: %q, want %q", self, verdict(s), want)
+		}
 	}
 }

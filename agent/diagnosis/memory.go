@@ -20,8 +20,11 @@ type sighting struct {
 	isMissed      bool // in the last diagnosis, it had left and its address did not answer
 }
 
-// cordoned is a maintenance in which the pods of a node go on.
-const cordoned = "cordoned"
+// The kinds of maintenance that the diagnosis tells apart.
+const (
+	cordoned   = "cordoned" // the pods of the node go on
+	startingUp = "starting up"
+)
 
 // nodesAway returns the nodes that have lately left, or announced that they are shutting down or
 // starting up. One that has left stays among them for as long as others miss it.

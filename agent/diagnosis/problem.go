@@ -36,6 +36,7 @@ type problem struct {
 	harmless  bool      // it announces harm and does none yet
 	harmSince time.Time // since when it does
 	nodeAway  bool      // it only says that a node is away, which is wrong only if something follows from it
+	isOwnBoot bool      // that node is this one, and is starting: its agent does not know since when it has been away
 
 	cause   *problem
 	guessed bool // nothing says that it uses its cause

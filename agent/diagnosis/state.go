@@ -80,7 +80,9 @@ func (e *Engine) survey(s *Status) *clusterState {
 	}
 	for i := range s.Away {
 		c.addNode(&s.Away[i])
-		c.addProblem(nodeAwayProblem(&s.Away[i], s.Time)).nodeAway = true
+		away := c.addProblem(nodeAwayProblem(&s.Away[i], s.Time))
+		away.nodeAway = true
+		away.isOwnBoot = away.Node == s.Node && s.Away[i].Maintenance == startingUp
 	}
 	for i := range s.Problems {
 		c.addProblem(&s.Problems[i]).reported = true

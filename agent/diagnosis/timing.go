@@ -24,7 +24,7 @@ const (
 // delay returns how long it may take to notice p.
 func (p *problem) delay() time.Duration {
 	switch {
-	case !p.reported:
+	case !p.reported && !p.isOwnBoot:
 		return shortDelay // the time of a node's last frame is exact
 	case p.fault.Late && !p.Form.IsStopped():
 		return longDelay
@@ -41,7 +41,7 @@ func (p *problem) beganClearlyAfter(other *problem) bool {
 // isTooLateFor reports whether the harm of p began too late to explain an effect. A doubtful suspect gets less time,
 // unless it is of a kind that is noticed slowly.
 func (p *problem) isTooLateFor(effect *problem, doubtful bool) bool {
-	if !doubtful || p.fault.Level == fault.Ground {
+	if !doubtful || p.fault.Level == fault.Ground || p.isOwnBoot {
 		return p.harmSince.Sub(effect.Since) > p.delay()
 	}
 	later := p.harmSince.Sub(effect.Start())

@@ -53,7 +53,7 @@
 
 - name: worker-rebooted
   injected: node-1 is shut down in order, without a cordon, and boots 45 s later
-  warning: ^(silent|dns|pods) # the last two if a DNS server was there, and if the node has rebooted shortly before
+  warning: ^(silent|dns) # if a DNS server was there
   hold: 2m
   inject: {shut-down: node-1, wait: 45s, power-on: node-1}
 
