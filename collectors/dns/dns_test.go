@@ -2,6 +2,7 @@ package dns
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
+	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
 const (
@@ -39,7 +41,11 @@ func serveAt(t *testing.T, ip, protocols string, handle handler, firewalls ...fu
 	t.Helper()
 	var config net.ListenConfig
 	config.SetMultipathTCP(false) // it has no filters
-	listener, err := config.Listen(t.Context(), "tcp", ip+":0")
+	port, err := real.FreePort()  // the kernel would choose one that may be in use for UDP
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener, err := config.Listen(t.Context(), "tcp", fmt.Sprint(ip, ":", port))
 	if err != nil {
 		t.Fatal(err)
 	}
