@@ -72,7 +72,7 @@ checks:
 	t.Run("apiserver", func(t *testing.T) { n.apiserver(t, api) })
 
 	// The API server is down now.
-	pods.Run(t).Expect("kube-system/slow", health.Critical) // what is known is believed for a while
+	pods.Run(t).Expect("kube-system/slow", health.Warning) // what is known is believed for a while
 	pods.Now = func() time.Time { return time.Now().Add(5 * time.Minute) }
 	pods.Await(t, "system pods", health.Unknown, "the API server last answered ", "connection refused")
 	v := services.Run(t).Expect(clusterAddress, health.Unknown, "neither can the API server itself")

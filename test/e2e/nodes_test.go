@@ -63,7 +63,7 @@ func TestNodesOfACluster(t *testing.T) {
 	expectSharedSeries(t, observerAgent, broken.Name, 100)
 	expectSharedSeries(t, observerAgent, controlPlaneAgent.Name, 300)
 
-	kubectl("-n", "kube-system", "run", "broken", "--image=example.invalid/none:1", "--image-pull-policy=Never")
+	kubectl("-n", "kube-system", "run", "broken", "--labels=grapevine.io/system=true", "--image=example.invalid/none:1", "--image-pull-policy=Never")
 	expectDataInDashboards(t, controlPlaneAgent, observerAgent, brokenAgent)
 	expectDocumentedMetrics(t, controlPlaneAgent)
 
