@@ -103,9 +103,9 @@ test: build $(BIN)/etcd $(if $(RACE),cc) ## Run the tests that need only Go (RAC
 test-cluster: build $(servers) packages $(if $(RACE),cc) ## Run all tests, as root: those with Kubernetes nodes, networks and disks, too
 	@GRAPEVINE_TEST=cluster $(MAKE) --no-print-directory -j2 test-agent test-programs
 
-# These packages are tested without the race detector: the tests start programs, which it does not see, those of the
-# diagnosis have one goroutine, and in the simulations of mesh it crashes: https://github.com/golang/go/issues/78156.
-without_race := grapevine\/(agent\/diagnosis|alerts|dashboards|mesh$$|test)
+# These packages are tested without the race detector: the tests start programs, which it does not see, those of advice,
+# diagnosis and mask have one goroutine, and in the simulations of mesh it crashes: https://github.com/golang/go/issues/78156.
+without_race := grapevine\/(agent\/advice|agent\/diagnosis|internal\/base\/mask|alerts|dashboards|mesh$$|test)
 
 .PHONY: test-agent test-programs
 test-agent:
