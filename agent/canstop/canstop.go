@@ -78,7 +78,7 @@ const (
 	DNSRisk          = Risk(DNSOutage)
 	// SingleInstance accepts these two outages only if no other node runs an API server, or cluster DNS.
 	SingleInstance Risk = "single-instance"
-	Cordoned       Risk = "cordoned"  // another control plane node is cordoned, and it is not known since when
+	Cordoned       Risk = "cordoned"  // another control plane node is cordoned, and the time of the cordon is unknown
 	Learner        Risk = "learner"   // etcd has a member that does not vote
 	Unchecked      Risk = "unchecked" // no agent checks a part of the control plane
 

@@ -115,7 +115,8 @@ func (s *shortage) report(subject *check.Subject, last *waitingPod, nodes []node
 func (n *node) mayExplain(pod *waitingPod) bool {
 	before := pod.since.Sub(n.failingSince)
 	failedJustBefore := before > -patience && before < sameIncident
-	return n.isFailing && (failedJustBefore || pod.lack == openNode)
+	isRelated := failedJustBefore || pod.lack == openNode
+	return n.isFailing && isRelated
 }
 
 // addBroken says which functions of the cluster fail because their pods are in the shortage.

@@ -121,7 +121,7 @@ func (c *checker) exportNode(r *check.Report) {
 	}
 }
 
-// reportAddresses leaves out names: whoever uses one resolves it.
+// reportAddresses leaves out host names, because the node that uses a name resolves it.
 func reportAddresses(r *check.Report, node *corev1.Node) {
 	var addresses []string
 	for _, address := range node.Status.Addresses {
