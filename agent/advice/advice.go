@@ -17,6 +17,8 @@ import (
 type Step struct {
 	Text    string `json:"text"`              // what to do, and where
 	Command string `json:"command,omitempty"` // to be typed there
+	// Action is empty in what versions before 0.4.0 have stored or sent.
+	Action fault.Action `json:"action,omitempty"`
 }
 
 // Node is a node on which something is to be done.
@@ -56,7 +58,7 @@ func For(c *Cause) (steps []Step, avoid string) {
 	templates := c.templates()
 	w := writer{cause: c}
 	if c.hasExited() {
-		w.write(fault.Step{On: fault.OneFaultyNode, Text: "Correct what the last error names. A restart alone does not help"})
+		w.write(fault.Step{On: fault.OneFaultyNode, Does: fault.Fix, Text: "Correct what the last error names. A restart alone does not help"})
 	}
 	for _, template := range templates {
 		if !c.isDone(template) && !w.write(template) {
@@ -68,7 +70,7 @@ func For(c *Cause) (steps []Step, avoid string) {
 		if len(w.steps) == 0 {
 			sentence = "Correct what the last error names"
 		}
-		w.write(fault.Step{On: fault.OneFaultyNode, Text: sentence})
+		w.write(fault.Step{On: fault.OneFaultyNode, Does: fault.Fix, Text: sentence})
 	}
 	avoid = c.Fault.Avoid
 	for _, situation := range slices.Sorted(maps.Keys(c.Fault.AvoidIf)) {

@@ -36,6 +36,11 @@ func (w *writer) write(s fault.Step) bool {
 	if !hasCommand {
 		return false
 	}
+	defer func(first int) {
+		for i := first; i < len(w.steps); i++ {
+			w.steps[i].Action = s.Action()
+		}
+	}(len(w.steps))
 	sentence := s.Text
 	if !strings.HasSuffix(sentence, ".") && !strings.HasSuffix(sentence, "?") {
 		sentence += "."

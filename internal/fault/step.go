@@ -1,6 +1,11 @@
 package fault
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+)
 
 // Step is one thing to do. Text and Command may have the placeholders {node}, {address}, {peer} and {subject}, the
 // parts of a subject {host}, {namespace} and {name}. Command may have actions of package distro, such as {restart kubelet}.
@@ -8,8 +13,36 @@ type Step struct {
 	On      Place
 	Text    string
 	Command string
+	Does    Action    // empty: Start or Restart if Command is that action of package distro, otherwise Look
 	If      Situation // the step is only for it
 	Unless  Situation // leaves the step out
+}
+
+// Action is what a step does. The JSON of a status has these names.
+type Action string
+
+// The actions.
+const (
+	Undo    Action = "undo"    // a change that the agents have recorded
+	Fix     Action = "fix"     // any other repair
+	Start   Action = "start"   // a program that does not run
+	Restart Action = "restart" // a program that runs
+	Look    Action = "look"    // it changes nothing
+	Wait    Action = "wait"
+)
+
+// Action returns what the step does.
+func (s Step) Action() Action {
+	verb, _ := distro.Action(strings.Trim(s.Command, "{}")).Split()
+	switch {
+	case s.Does != "":
+		return s.Does
+	case verb == distro.Start:
+		return Start
+	case verb == distro.Restart:
+		return Restart
+	}
+	return Look
 }
 
 // Place is where the command of a step is typed.
