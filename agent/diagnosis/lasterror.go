@@ -1,11 +1,22 @@
 package diagnosis
 
-import "github.com/grapevine-mesh/grapevine/internal/health"
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// maxErrors is how many different errors a group has.
+const maxErrors = 3
 
 // LastError is the line of a log that says why something fails. It is shown, and decides no cause.
 type LastError struct {
 	health.LogLine
-	Node string `json:"node"` // the node that has the log
+	Node  string   `json:"node"`            // the node that has the log
+	Nodes []string `json:"nodes,omitempty"` // all nodes with this error, apart from their own names, IDs and times
 }
 
 // Label says whose error it is. Other nodes of a group may have other ones.
@@ -22,20 +33,150 @@ func (e *LastError) After(sentence string) string {
 	return sentence + ". " + e.String()
 }
 
+// allNodes returns Nodes. The error of a single result has only Node, and so has one that 0.3.0 has saved.
+func (e *LastError) allNodes() []string {
+	if len(e.Nodes) == 0 {
+		return []string{e.Node}
+	}
+	return e.Nodes
+}
+
 // LastError returns the line of the problem with its node, or nil.
 func (p *Problem) LastError() *LastError {
 	if p.Log == nil {
 		return nil
 	}
-	return &LastError{*p.Log, p.Node}
+	return &LastError{LogLine: *p.Log, Node: p.Node}
 }
 
-// firstLogged returns the line of the first problem that has one, or nil.
-func firstLogged(problems []*problem) *LastError {
-	for _, p := range problems {
-		if p.Log != nil {
-			return p.LastError()
+// Errors returns Log and OtherLogs, each with its Nodes.
+func (g *Group) Errors() []LastError {
+	if g.Log == nil {
+		return nil
+	}
+	all := append([]LastError{*g.Log}, g.OtherLogs...)
+	for i := range all {
+		all[i].Nodes = all[i].allNodes()
+	}
+	return all
+}
+
+// addErrors gives a group the different errors of its faulty nodes.
+func (c *clusterState) addErrors(g *Group) {
+	var found []LastError
+	index := map[string]int{} // in found, by what errors have in common
+	for _, p := range g.faultyWithLog() {
+		// An address that is in the errors of all nodes is also the own address of one of them.
+		line := p.Log.Source + "\n" + p.Log.Text
+		keys := []string{withoutIDs(line), withoutIDs(c.withoutOwnNames(line, p.Node))}
+		known := slices.IndexFunc(keys, func(key string) bool { _, isKnown := index[key]; return isKnown })
+		switch {
+		case known >= 0:
+			same := &found[index[keys[known]]]
+			same.Nodes = append(same.Nodes, p.Node)
+		case len(found) < maxErrors:
+			for _, key := range keys {
+				index[key] = len(found)
+			}
+			found = append(found, LastError{LogLine: *p.Log, Node: p.Node, Nodes: []string{p.Node}})
+		default:
+			g.MoreLogsOn = append(g.MoreLogsOn, p.Node)
 		}
 	}
-	return nil
+	if len(found) == 0 {
+		return
+	}
+	for i := range found {
+		found[i].Nodes = slices.Compact(slices.Sorted(slices.Values(found[i].Nodes)))
+	}
+	g.Log = &found[0]
+	g.OtherLogs = append(g.OtherLogs, found[1:]...)
+	g.MoreLogsOn = slices.Compact(slices.Sorted(slices.Values(g.MoreLogsOn)))
+}
+
+// faultyWithLog returns the problems that have a line from a node with the fault. The log of a node that only cannot
+// reach the faulty one says nothing about the reason.
+func (g *Group) faultyWithLog() (logged []*problem) {
+	if !slices.ContainsFunc(g.problems, func(p *problem) bool { return p.Log != nil }) {
+		return nil
+	}
+	first := g.problems[0]
+	isFaulty := map[string]bool{first.site: true}
+	for _, p := range g.problems {
+		isOnlyAnnounced := p.harmless && !first.harmless
+		if !p.followsFromSame() && !isOnlyAnnounced {
+			isFaulty[p.site] = true
+		}
+	}
+	for _, p := range g.problems {
+		if p.Log != nil && isFaulty[p.Node] && !p.isNoticedThroughBalancer() {
+			logged = append(logged, p)
+		}
+	}
+	return logged
+}
+
+// withoutOwnNames replaces the names and addresses of a node in a line.
+func (c *clusterState) withoutOwnNames(line, node string) string {
+	names := []string{node}
+	if n := c.listed[node]; n != nil {
+		names = slices.Concat([]string{n.KubernetesNode}, names, n.Addresses)
+	}
+	for _, name := range names {
+		line = replaceWord(line, name, "NODE")
+	}
+	return line
+}
+
+// replaceWord replaces a word where it is not a part of a longer one: node-1, but not node-10.
+func replaceWord(line, word, replacement string) string {
+	if word == "" {
+		return line
+	}
+	var b strings.Builder
+	done := 0
+	for {
+		i := strings.Index(line[done:], word)
+		if i < 0 {
+			return b.String() + line[done:]
+		}
+		start := done + i
+		end := start + len(word)
+		b.WriteString(line[done:start])
+		if isAlphanumericAt(line, start-1) || isAlphanumericAt(line, end) {
+			b.WriteString(word)
+		} else {
+			b.WriteString(replacement)
+		}
+		done = end
+	}
+}
+
+func isAlphanumericAt(line string, i int) bool {
+	return i >= 0 && i < len(line) && (unicode.IsLetter(rune(line[i])) || unicode.IsDigit(rune(line[i])))
+}
+
+// varying matches what differs between two occurrences of one error.
+var varying = regexp.MustCompile(strings.Join([]string{
+	`\d{4}[-/]\d\d[-/]\d\d`,                                        // date
+	`\d\d:\d\d:\d\d([.,]\d+)?`,                                     // time
+	`\b(\d+h)?(\d+m)?\d+(\.\d+)?(ns|µs|ms|s)\b`,                    // duration
+	`\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b`,                // UID
+	`\b(0x)?[0-9a-f]{12,}\b`,                                       // ID of a container or of a member of etcd
+	`(-[b-df-hj-np-tv-z2-9]{7,10})?-[b-df-hj-np-tv-z2-9]{5}(\b|_)`, // end of the name of a pod
+	`:(3[3-9]|[4-6]\d)\d{3}\b`,                                     // port of a client
+	`\[\d+\]|\bpid=\d+`,                                            // process
+}, "|"))
+
+// withoutIDs removes the IDs and times from a line. Other numbers stay: a limit or a line number tells errors apart.
+func withoutIDs(line string) string {
+	var b strings.Builder
+	for word := range strings.FieldsSeq(line) {
+		if strings.ContainsAny(word, "0123456789-") { // the expression is slow, and a thousand nodes may have an error
+			word = varying.ReplaceAllLiteralString(word, "")
+		}
+		b.WriteString(word)
+		b.WriteByte(' ')
+	}
+	return b.String()
 }
