@@ -82,13 +82,8 @@ func (l LogLine) Bounded() *LogLine {
 	return &l
 }
 
-// Masked is like Bounded, but first removes secrets. A long text loses its middle, because a nested error has its
-// reason at the end.
+// Masked is like Bounded, but first removes secrets. A long text keeps the words that explain the error.
 func (l LogLine) Masked() *LogLine {
-	const head, gap = 90, " ... "
-	l.Text = text.ShortenIDs(mask.Secrets(text.Clip(l.Text, math.MaxInt)))
-	if len(l.Text) > maxLogText {
-		l.Text = text.ClipMiddle(l.Text, head, maxLogText-head-len(gap))
-	}
+	l.Text = text.Shorten(text.ShortenIDs(mask.Secrets(text.Clip(l.Text, math.MaxInt))), maxLogText)
 	return l.Bounded()
 }
