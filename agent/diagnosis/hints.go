@@ -51,6 +51,26 @@ func (d DifferenceHint) String() string {
 	return fmt.Sprintf("%s %s %s (%s)", who, d.Title(), d.Value, contrast)
 }
 
+// Text says what was changed, where and when. It has no label.
+func (c ChangeHint) Text() string {
+	when := "at about the time of the problem"
+	if c.SecondsBefore >= 1 {
+		when = text.Duration(time.Duration(c.SecondsBefore)*time.Second) + " before the problem"
+	} else if !c.Noticed {
+		when = "just before the problem"
+	}
+	return fmt.Sprintf("%s on %s (%s), %s", c.Title(), text.List(c.Nodes, 2), c.What, when)
+}
+
+// Text says what only the failing nodes have. It has no label.
+func (d DifferenceHint) Text() string {
+	sentence := fmt.Sprintf("%s is %s; the %d healthy nodes have %s", d.Title(), d.Value, d.Healthy, d.Usual)
+	if d.Before != "" {
+		sentence += ". It was " + d.Before + " until " + d.Since.UTC().Format("15:04") + " UTC"
+	}
+	return sentence
+}
+
 // Count is the number of hints.
 func (h Hints) Count() int { return len(h.Changes) + len(h.Differences) }
 

@@ -24,6 +24,7 @@ const (
 	Sysctl    Kind = "sysctl"
 	Addresses Kind = "addresses"
 	Taints    Kind = "taints"
+	ConfigMap Kind = "configmap" // a file that a system pod mounts, as NAMESPACE/WORKLOAD/VOLUME/FILE
 
 	// The names of these are paths.
 
@@ -54,11 +55,17 @@ func ParseKey(subject string) Key {
 
 // Title names the thing for people.
 func (k Key) Title() string {
-	if k.Kind == Image {
+	switch k.Kind {
+	case Image:
 		return "image of " + k.Name
+	case ConfigMap:
+		return path.Base(k.Name) + " in a ConfigMap of " + k.Workload()
 	}
 	return k.Name
 }
+
+// Workload returns NAMESPACE/WORKLOAD of a ConfigMap.
+func (k Key) Workload() string { return path.Dir(path.Dir(k.Name)) }
 
 // Concerns reports whether a change can cause a fault that is changed by these things.
 func (k Key) Concerns(changedBy []fault.Thing) bool {
@@ -85,6 +92,9 @@ func (k Key) AffectsCluster() bool {
 // program is "etcd" for etcd.yaml.bak, and for the settings and images of etcd.
 func (k Key) program() string {
 	name := k.Name
+	if k.Kind == ConfigMap {
+		return path.Base(k.Workload())
+	}
 	if path.IsAbs(name) {
 		name = path.Base(name)
 	}
