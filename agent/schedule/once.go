@@ -30,6 +30,7 @@ func RunOnce(ctx context.Context, env check.Env, jobs []Job) (results []health.R
 	for _, j := range expandGroups(jobs) {
 		runs.Go(func() {
 			o, startErr := j.startAndExecute(ctx, env)
+			j.addServiceStates(ctx, o.Verdicts, &env)
 			newLogLines().addTo(ctx, o.Verdicts, &j, &env)
 			mu.Lock()
 			defer mu.Unlock()
