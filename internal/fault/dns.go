@@ -40,6 +40,10 @@ var DNSKind = &Kind{
 		WrongSelector: {Steps: []Step{
 			{On: Kubectl, Text: "Make the Service select the pods of cluster DNS", Command: addon.SelectDNSPods},
 		}},
+		UnreadyPods: {Steps: []Step{
+			{On: Kubectl, Text: "Read why the DNS pods are not ready", Command: addon.ShowDNSLogs},
+			{On: Kubectl, Text: "If the DNS pods wait for the API server, see whether their role is bound", Command: "kubectl get clusterrolebindings -o wide | grep dns"},
+		}},
 		NoEndpoints: {Steps: []Step{
 			{On: Kubectl, Text: "See whether there are DNS pods", Command: addon.ListDNSPods},
 			{On: Kubectl, Text: "If the DNS Deployment shows 0/0, start two pods", Command: addon.StartDNSPods},

@@ -62,6 +62,8 @@ type Kind struct {
 
 	Conditions []ConditionRule // the first that matches applies
 	Logs       []Log           // that may say why; the first with an error counts
+	// BlamedLogs are read by a node that a finding blames, for a fault that only other nodes see.
+	BlamedLogs []Log
 
 	Why         string               // what it means for the cluster, if that says more than why it is taken for a cause
 	Steps       []Step               // what to do, in this order

@@ -7,13 +7,14 @@ const PodStart Name = "pod-start"
 
 // The forms of PodStart, in the order in which a pod meets them.
 const (
-	PodsIgnored    Form = "ignored"      // the kubelet gives them no status
-	PodsRefused    Form = "refused"      // the kubelet does not admit them
-	PodsUnprepared Form = "unprepared"   // the kubelet fails before it asks for a sandbox
-	NoSandbox      Form = "no-sandbox"   // the runtime creates none
-	NoPodNetwork   Form = "no-network"   // the network plugin fails
-	NoPodAddresses Form = "no-addresses" // the network plugin has none left
-	ImagesUnstored Form = "no-images"    // the node cannot store the images that it pulls
+	PodsIgnored    Form = "ignored"         // the kubelet gives them no status
+	PodsRefused    Form = "refused"         // the kubelet does not admit them
+	PodsUnprepared Form = "unprepared"      // the kubelet fails before it asks for a sandbox
+	NoSandbox      Form = "no-sandbox"      // the runtime creates none
+	NoPodNetwork   Form = "no-network"      // the network plugin fails
+	NoPluginState  Form = "no-plugin-state" // it misses a file that its pod writes at each start, such as subnet.env of Flannel
+	NoPodAddresses Form = "no-addresses"    // the network plugin has none left
+	ImagesUnstored Form = "no-images"       // the node cannot store the images that it pulls
 )
 
 var listWaitingPods = Step{
@@ -28,11 +29,11 @@ var PodStartKind = &Kind{
 	Title:     "New pods do not start",
 	Area:      NodeArea,
 	Level:     Cluster,
-	Reasons:   []Form{NoPodNetwork, NoPodAddresses},
+	Reasons:   []Form{NoPodNetwork, NoPluginState, NoPodAddresses},
 	Uses:      []Use{{Fault: CRI}, {Fault: Kubelet}, {Fault: Lease}, {Fault: Overlay}, {Fault: APIServer, AnyNode: true}},
 	ChangedBy: []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles},
 	Logs: []Log{
-		{Program: distro.Runtime, Forms: []Form{NoSandbox, NoPodNetwork, NoPodAddresses}, Topics: []string{"runpodsandbox"}},
+		{Program: distro.Runtime, Forms: []Form{NoSandbox, NoPodNetwork, NoPluginState, NoPodAddresses}, Topics: []string{"runpodsandbox"}},
 		{Program: distro.Kubelet, Forms: []Form{NoSandbox, PodsUnprepared}, Topics: []string{"sandbox", "cgroup", "kube-api-access", "network is not ready"}},
 		{Program: distro.Kubelet, Forms: []Form{PodsIgnored}, Topics: []string{"watch", "status for pod"}},
 	},
@@ -58,6 +59,10 @@ var PodStartKind = &Kind{
 				Command: "{network plugin}",
 			},
 			{On: FaultyNode, Text: "If no file is missing, read the errors of the CNI plugin", Command: "{log runtime}"},
+		}},
+		NoPluginState: {Steps: []Step{
+			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}. Its successor writes the missing file", Command: "{network plugin}"},
+			{Text: "If the file stays missing, repair the pod of the CNI plugin. If the plugin was uninstalled, remove its configuration from {node}"},
 		}},
 		NoPodAddresses: {Steps: []Step{
 			{On: FaultyNode, Text: "See which addresses the CNI plugin has reserved. Each file names its sandbox", Command: "grep -r . /var/lib/cni/networks"},

@@ -103,6 +103,8 @@ const (
 	NameBlank       Blank = "NAME"
 	MountPointBlank Blank = "MOUNTPOINT"
 	ContainerBlank  Blank = "CONTAINER"
+	PodBlank        Blank = "POD"
+	ProgramBlank    Blank = "PROGRAM" // in words, such as "the cloud controller manager"
 	WebhookBlank    Blank = "WEBHOOK"
 	WorkloadBlank   Blank = "WORKLOAD" // such as daemonset/kube-proxy
 
