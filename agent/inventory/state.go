@@ -38,6 +38,14 @@ type state struct {
 	Repeats map[string]repeat `json:"repeats"` // by the digest of a change
 	// Skipped has the paths that the last scan has left out, and when each was last scanned.
 	Skipped map[string]time.Time `json:"skipped,omitempty"`
+
+	edits []itemEdit // what the last update has found
+}
+
+// itemEdit is a change of the digest of an item. Unlike Changes, these are never merged or left out.
+type itemEdit struct {
+	change.Change
+	before item // zero for a new file
 }
 
 type repeat struct {
@@ -52,6 +60,7 @@ func newState() *state {
 // update takes in what a scan has found, and reports whether the state has to be saved. What is missing is
 // not known, unless it is a file that no longer exists.
 func (s *state) update(found items, files nodefiles.Files, now time.Time) (isModified bool) {
+	s.edits = nil
 	maps.DeleteFunc(s.Repeats, func(_ string, r repeat) bool { return now.Sub(r.Last) > quietTime })
 	for subject, after := range found {
 		key := change.ParseKey(subject)
@@ -61,9 +70,9 @@ func (s *state) update(found items, files nodefiles.Files, now time.Time) (isMod
 		case before.Digest == after.Digest:
 			continue
 		case isKnown:
-			s.add(change.Change{Key: key, Time: after.Changed, What: describe(before, after), Before: before.Value}, now)
+			s.add(change.Change{Key: key, Time: after.Changed, What: describe(before, after), Before: before.Value}, before, now)
 		case path.IsAbs(key.Name) && s.isSinceScan(key.Name, after.Changed): // an older file has only become readable
-			s.add(change.Change{Key: key, Time: after.Changed, What: "new file"}, now)
+			s.add(change.Change{Key: key, Time: after.Changed, What: "new file"}, before, now)
 		}
 		isModified = true
 	}
@@ -79,7 +88,7 @@ func (s *state) update(found items, files nodefiles.Files, now time.Time) (isMod
 			continue
 		}
 		if at, isRemoved := removalTime(files, key.Name); isRemoved {
-			s.add(change.Change{Key: key, Time: at, What: "removed"}, now)
+			s.add(change.Change{Key: key, Time: at, What: "removed"}, s.Items[subject], now)
 			delete(s.Items, subject)
 			isModified = true
 		}
@@ -98,15 +107,16 @@ func (s *state) isSinceScan(name string, t time.Time) bool {
 	return !scanned.IsZero() && t.After(scanned.Add(-timeResolution))
 }
 
-func (s *state) add(c change.Change, now time.Time) {
+func (s *state) add(c change.Change, before item, now time.Time) {
+	if !s.isSinceScan(c.Name, c.Time) || c.Time.After(now.Add(timeResolution)) {
+		c.Time = now
+		c.Noticed = true
+	}
+	s.edits = append(s.edits, itemEdit{c, before})
 	id := digest(c.String())
 	s.Repeats[id] = repeat{Count: s.Repeats[id].Count + 1, Last: now}
 	if s.Repeats[id].Count > maxRepeats && c.Kind != change.Boot {
 		return
-	}
-	if !s.isSinceScan(c.Name, c.Time) || c.Time.After(now.Add(timeResolution)) {
-		c.Time = now
-		c.Noticed = true
 	}
 	s.Changes = append(s.Changes, c)
 }

@@ -49,18 +49,26 @@ func (c Change) Fact() health.Fact {
 // ClockReference returns the facts that a node adds to its changes. It uses the oldest problem, so that they
 // rarely have to be sent again.
 func ClockReference(results []health.Result) (facts health.Facts) {
-	oldest := time.Now()
+	now := time.Now()
+	oldest := now
 	for i := range results {
 		if r := &results[i]; r.Status != health.OK && !r.Since.IsZero() && r.Since.Before(oldest) {
 			oldest = r.Since
-			facts = health.Facts{{Name: health.ClockReference, Subject: r.Check + " " + r.Subject, Value: health.TimeValue(r.Since)}}
+			since := r.Since.Add(ClockStep(r.Since, now)) // by the clock as it is set now
+			facts = health.Facts{{Name: health.ClockReference, Subject: r.Check + " " + r.Subject, Value: health.TimeValue(since)}}
 		}
 	}
 	return facts
 }
 
-// clockCorrection returns what has to be added to the times of a node.
-func clockCorrection(s *health.Snapshot) time.Duration {
+// ClockStep returns by how much the clock of this host was set forward between two results of time.Now.
+func ClockStep(earlier, later time.Time) time.Duration {
+	byWallClock := later.Round(0).Sub(earlier.Round(0))
+	return (byWallClock - later.Sub(earlier)).Round(time.Second)
+}
+
+// ClockOffset returns what has to be added to the times in the facts of a node.
+func ClockOffset(s *health.Snapshot) time.Duration {
 	for _, reference := range s.FactsOf(health.ClockReference) {
 		check, subject, _ := strings.Cut(reference.Subject, " ")
 		for i := range s.Results {
@@ -86,7 +94,7 @@ type Shared struct {
 // Of returns the recent changes of a node, the oldest first, even if it is down.
 func Of(n *clusterview.Node) (changes []Shared) {
 	snapshot := cmp.Or(n.Snapshot, n.Last)
-	correction := clockCorrection(snapshot)
+	correction := ClockOffset(snapshot)
 	for _, f := range snapshot.FactsOf(health.Change) {
 		written, _, _ := strings.Cut(f.Subject, " ")
 		// 45 bits end in the year 2527. JSON cannot express all later times.
