@@ -14,11 +14,19 @@ type Log struct {
 	Unit       string // of systemd; UnitBlank: those that the finding names
 	PodsOf     Name   // the system pods without which this fault occurs, such as those of the network plugin
 	SubjectPod bool   // the pod that the subject names as NAMESPACE/POD
+	Balancer   bool   // what holds the shared address of the API servers on this node, such as kube-vip
 
 	Forms []Form // for which it is read; empty: all
-	// Topics are words in lower case, of which an error must have one. They are for faults that concern a small
+	// Topics are whole words in lower case, of which an error must have one. They are for faults that concern a small
 	// part of what a program does, such as "sandbox" or "webhook". "{subject}" stands for the subject.
 	Topics []string
+
+	// These widen what counts as an error on the topics.
+
+	AboutPods bool // errors about single pods
+	AnyLevel  bool // lines of level info, because the topics quote the error itself
+	MayBeOld  bool // errors that began long before the finding, because the fault shows only later
+
 	// LostAPI is set if failed connections to the API server are the reason. Usually they are an effect.
 	LostAPI bool
 }
