@@ -34,7 +34,7 @@ var APIServerKind = &Kind{
 	Shared:      true,
 	ChangedBy:   []Thing{APIServerSetup, Addresses, InstallerFiles, OtherManifests, Credentials},
 	Placeholder: "ADDRESS:6443",
-	Logs:        []Log{{Program: distro.APIServer}},
+	Logs:        []Log{{Program: distro.APIServer}, {Balancer: true}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Ask the API server which of its checks fails", Command: "curl -m 10 -skG -d verbose https://{subject}/readyz"},
 		{On: Server, Text: "Read the log of the API server", Command: "{log kube-apiserver}"},

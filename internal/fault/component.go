@@ -56,7 +56,7 @@ const WrongServer Form = "wrong-server"
 
 // componentLogs returns the logs of the scheduler or the controller manager.
 func componentLogs(program distro.Program) []Log {
-	return []Log{{Program: program, Forms: []Form{WrongServer}, Topics: []string{"dial tcp"}, LostAPI: true}, {Program: program}}
+	return []Log{{Program: program, Forms: []Form{WrongServer}, Topics: []string{"dial tcp"}}, {Program: program}}
 }
 
 func correctServer(name string) []Step {

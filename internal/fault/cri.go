@@ -27,9 +27,9 @@ var CRIKind = &Kind{
 	ChangedBy:  []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles},
 	Conditions: []ConditionRule{{Condition: ContainerRuntimeReady}},
 	Logs: []Log{
-		{Program: distro.Runtime, Forms: []Form{NoPodImage, CgroupDriver}, Topics: []string{"sandbox"}},
-		{Program: distro.Runtime, Forms: []Form{ReturnsErrors}, Topics: []string{"v1.cri", " cri "}}, // containerd runs on without this plugin
-		{Program: distro.Runtime},
+		{Program: distro.Runtime, Forms: []Form{NoPodImage, CgroupDriver}, Topics: []string{"sandbox"}, AboutPods: true, MayBeOld: true},
+		{Program: distro.Runtime, Forms: []Form{ReturnsErrors}, Topics: []string{"v1.cri", "cri service", "cri runtime", "cri image"}}, // containerd runs on without this plugin
+		{Program: distro.Runtime, Forms: []Form{"", NotRunning, Hangs, ReturnsErrors, NoSpace, NoContainers}},
 	},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Restart the container runtime", Command: "{restart runtime}"},

@@ -15,6 +15,7 @@ var EtcdQuorumKind = &Kind{
 	Uses:       []Use{{Fault: EtcdSplit}, {Fault: Etcd, AnyNode: true}},
 	ChangedBy:  []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
 	BlamedLogs: []Log{{Program: distro.Etcd, Topics: []string{"on peer endpoint", "cluster id mismatch", "x509: "}}},
+	Logs:       []Log{{Program: distro.Etcd, Topics: []string{"peer", "prober", "mismatch"}}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which members etcd knows", Command: "{etcdctl} member list -w table"},
 		{Text: "Read the log of each member that does not answer", Command: "{log etcd}"},

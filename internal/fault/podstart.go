@@ -33,9 +33,9 @@ var PodStartKind = &Kind{
 	Uses:      []Use{{Fault: CRI}, {Fault: Kubelet}, {Fault: Lease}, {Fault: Overlay}, {Fault: APIServer, AnyNode: true}},
 	ChangedBy: []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles},
 	Logs: []Log{
-		{Program: distro.Runtime, Forms: []Form{NoSandbox, NoPodNetwork, NoPluginState, NoPodAddresses}, Topics: []string{"runpodsandbox"}},
-		{Program: distro.Kubelet, Forms: []Form{NoSandbox, PodsUnprepared}, Topics: []string{"sandbox", "cgroup", "kube-api-access", "network is not ready"}},
-		{Program: distro.Kubelet, Forms: []Form{PodsIgnored}, Topics: []string{"watch", "status for pod"}},
+		{Program: distro.Runtime, Forms: []Form{NoSandbox, NoPodNetwork, NoPluginState, NoPodAddresses}, Topics: []string{"runpodsandbox"}, AboutPods: true},
+		{Program: distro.Kubelet, Forms: []Form{NoSandbox, PodsUnprepared}, Topics: []string{"sandbox", "cgroup", "kube-api-access", "network is not ready"}, AboutPods: true},
+		{Program: distro.Kubelet, Forms: []Form{PodsIgnored}, Topics: []string{"watch", "status for pod"}, AboutPods: true},
 	},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Read why the kubelet does not start the pods", Command: "{log kubelet}"},

@@ -15,7 +15,7 @@ var PodStorageKind = &Kind{
 	Each:        true,
 	ChangedBy:   []Thing{KubeletSetup, InstallerFiles},
 	Placeholder: "STORAGE",
-	Logs:        []Log{{Program: distro.Kubelet, Topics: []string{"kubernetes.io/csi", "kubernetes.io/nfs", "kubernetes.io/iscsi", "kubernetes.io/fc"}}},
+	Logs:        []Log{{Program: distro.Kubelet, Topics: []string{"kubernetes.io/csi", "kubernetes.io/nfs", "kubernetes.io/iscsi", "kubernetes.io/fc"}, AboutPods: true}},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which storage drivers are registered on {node}", Command: "kubectl describe csinode {node}"},
 		{On: Kubectl, Text: "If the storage driver is missing, repair its pod", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},

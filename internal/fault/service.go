@@ -28,7 +28,7 @@ var ServiceKind = &Kind{
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Logs: []Log{
 		{Program: distro.KubeProxy, Forms: proxyForms},
-		{Program: distro.KubeProxy, Forms: proxyForms, Topics: []string{"failed to watch", "failed to list"}}, // it may be long until a Service changes
+		{Program: distro.KubeProxy, Forms: proxyForms, Topics: []string{"failed to watch", "failed to list"}, MayBeOld: true}, // it may be long until a Service changes
 	},
 	Steps: restartProxy("See whether kube-proxy is healthy now", "curl -sS -m 3 --retry 5 --retry-connrefused http://127.0.0.1:10256/healthz"),
 	Forms: map[Form]Variant{
