@@ -12,7 +12,9 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/network/netpath"
 	"github.com/grapevine-mesh/grapevine/internal/network/probe"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // target is one API server.
@@ -23,6 +25,9 @@ type target struct {
 	isProxy     bool      // it is a proxy on this node, as in the agent of k3s
 	isLocal     bool      // it runs on this node
 	reconnectAt time.Time // when to open a new connection
+
+	files     nodefiles.Files
+	inspector netpath.Inspector
 
 	certificateExpiry   time.Time // zero: not known yet
 	certificateLifetime time.Duration
@@ -56,6 +61,12 @@ func (t *target) check(ctx context.Context, r *check.Report, host string) {
 
 // checkReadiness reports whether the API server is ready.
 func (t *target) checkReadiness(ctx context.Context, r *check.Report, subject *check.Subject, host string) bool {
+	unreached := func() []*backend { return nil }
+	if t.isProxy {
+		var stop func()
+		unreached, stop = tryBackends(ctx, t.files)
+		defer stop()
+	}
 	// The API server's check etcd-readiness is the same as its check etcd, and takes as long again.
 	answer := t.api.Request(ctx, "/readyz?verbose&exclude=etcd-readiness")
 	failed, err := kube.Health(&answer, "/readyz")
@@ -63,6 +74,14 @@ func (t *target) checkReadiness(ctx context.Context, r *check.Report, subject *c
 	if !answer.CertificateExpiry.IsZero() { // the connection is new
 		t.certificateExpiry = answer.CertificateExpiry
 		t.certificateLifetime = answer.CertificateLifetime
+	}
+	if proxyRuns := probe.FormOf(answer.Err) != fault.NotRunning; answer.Err != nil && proxyRuns {
+		if backends := unreached(); len(backends) > 0 {
+			t.reportUnreached(r, subject, backends)
+			requests.Done(r, answer.Took, false, host, "readyz")
+			t.reconnectAt = time.Time{}
+			return false
+		}
 	}
 	for _, name := range failed {
 		checkFailed.Set(r, 1, host, name)

@@ -70,3 +70,13 @@ var k3sPart = Component{Log: Journal{Unit: "{service}"}, Restart: restartService
 
 // k3sDockerSocket exists if k3s is started with --docker.
 const k3sDockerSocket = "/run/k3s/cri-dockerd/cri-dockerd.sock"
+
+// ProxyFiles returns the files in which k3s or RKE2 lists the servers behind the API proxy of a node. The first that
+// exists counts: there are two proxies if the API servers have a port of their own, as in RKE2.
+func (n Node) ProxyFiles() []string {
+	if n.Distro != k3s && n.Distro != rke2 {
+		return nil
+	}
+	prefix := n.DataDir + "/agent/etc/" + n.Name
+	return []string{prefix + "-api-server-agent-load-balancer.json", prefix + "-agent-load-balancer.json"}
+}
