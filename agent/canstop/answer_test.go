@@ -63,26 +63,26 @@ func TestWholeAnswer(t *testing.T) {
 		"never checked": {3, []edit{on("worker", oldAgent), on("worker", down)}, "worker", false, "worker is down" + unchecked},
 
 		"a member cannot be asked": {3, []edit{on("cp-2", hangs)}, "cp-1", false,
-			keepsOne + "\nmember e2 of etcd on cp-2 cannot be asked\ncontrol plane node cp-2 cannot be asked"},
+			keepsOne + "\netcd member e2 on cp-2 cannot be asked\ncontrol plane node cp-2 cannot be asked"},
 		"a member has no leader": {3, []edit{onMember("cp-2", func(m *Member) { m.HasLeader, m.Reads = false, false })}, "cp-1", false,
-			keepsOne + "\nmember e2 of etcd on cp-2 has no leader"},
+			keepsOne + "\netcd member e2 on cp-2 has no leader"},
 		"a member with the name of its node fails reads": {3, []edit{onMember("cp-2", func(m *Member) { m.Name, m.Reads = "cp-2", false })}, "cp-1", false,
-			keepsOne + "\nmember cp-2 of etcd does not serve reads"},
+			keepsOne + "\netcd member cp-2 does not serve reads"},
 		"a member without an agent fails": {3, []edit{watchedFromAfar("10.9.9.9:2379", "e1"), on("dns-1", killed)}, "cp-2", false,
-			keepsOne + "\nmember e1 of etcd does not respond"},
+			keepsOne + "\netcd member e1 does not respond"},
 		"no member works": {1, []edit{on("cp-1", killed)}, "worker", false,
-			"no member of etcd confirms that it has a quorum\nmember e1 of etcd on cp-1 does not respond"},
+			"no member of etcd confirms that it has a quorum\netcd member e1 on cp-1 does not respond"},
 		"a member lists a fourth": {3, []edit{onMember("cp-3", func(m *Member) { m.Voters = append(m.Voters, 4) })}, "cp-1", false,
-			keepsOne + "\nmember e3 of etcd on cp-3 lists other members than its peers do\n" +
+			keepsOne + "\netcd member e3 on cp-3 lists other members than its peers do\n" +
 				"etcd would lose its quorum: it needs 3 of its 4 members, and would keep 1\n" +
-				"member e2 of etcd on cp-2 lists other members than its peers do\n" +
-				"no agent reports on member 4 of etcd: it is down, or its host has no agent"},
+				"etcd member e2 on cp-2 lists other members than its peers do\n" +
+				"no agent reports on etcd member 4: it is down, or its host has no agent"},
 
 		"its member lists none, but is listed": {3, []edit{onMember("cp-1", func(m *Member) { m.Voters = nil })}, "cp-1", true, othersStay},
 		"its member was removed":               {3, []edit{on("worker", removed)}, "worker", true, ""},
 		"no member has ever responded":         {3, []edit{on(all, unidentified)}, "worker", true, ""},
 		"its member is none of the voters": {3, []edit{on("worker", unknownMember(health.MainEtcd))}, "worker", false,
-			"member new:2379 of etcd on worker has not listed the other members" + unchecked},
+			"etcd member new:2379 on worker has not listed the other members" + unchecked},
 		"its member has another purpose": {3, []edit{without("cp-3"), on("worker", unknownMember(health.EventsEtcd))}, "worker", false,
 			"member new:2379 of etcd for events on worker has not listed the other members" + unchecked},
 		"a learner does not keep a worker": {3, []edit{on("dns-1", learner)}, "worker", true, ""},
@@ -98,6 +98,8 @@ func TestWholeAnswer(t *testing.T) {
 			"control plane node worker" + recently},
 		"another server has only etcd": {3, []edit{on("cp-1 cp-2", noComponents)}, "cp-1", true, keepsTwo},
 
+		"SQLite replaces etcd": {1, []edit{on("cp-1", noEtcd), on("cp-1", func(n *Node) { n.Datastore = "SQLite" }), on("dns-1 dns-2", noComponents)}, "worker", true,
+			"not checked, because no agent has found them: cluster DNS"},
 		"no DNS, and it is down": {3, []edit{on("dns-1 dns-2", noComponents), on("worker", down)}, "worker", true,
 			"worker is down\nnot checked, because no agent has found them: cluster DNS"},
 		"DNS may have moved to a node that is down": {3, []edit{on("dns-1 dns-2", broken(fault.DNS)), on("worker", down)}, "worker", false,

@@ -49,11 +49,19 @@ func (c *Cluster) locate(m *Member) *Node {
 func (m member) works() bool { return m.reporter.isCurrent() && m.Reads && !m.CatchingUp }
 
 func (m member) String() string {
-	name := "member " + cmp.Or(m.Name, m.Address) + " of " + m.Purpose.Label()
+	name := nameMember(cmp.Or(m.Name, m.Address), m.Purpose.Label())
 	if m.node != nil && m.node.Name != m.Name {
 		name += " on " + m.node.Name
 	}
 	return name
+}
+
+// nameMember returns "etcd member e2", or "member e2 of etcd for events".
+func nameMember(name, cluster string) string {
+	if cluster == health.MainEtcd.Label() {
+		return "etcd member " + name
+	}
+	return "member " + name + " of " + cluster
 }
 
 // etcdCluster is a list of voting members. While members disagree about the list, each list is judged.
@@ -93,7 +101,8 @@ func (j *judgement) judgeEtcd() {
 			j.refuseUnless(Unchecked, NoData, "%s has a member of etcd on which no agent reports", n.Name)
 		}
 	}
-	if len(j.members) == 0 {
+	hasOtherDatastore := slices.ContainsFunc(j.cluster.Nodes, func(n Node) bool { return n.Datastore != "" })
+	if len(j.members) == 0 && !hasOtherDatastore {
 		j.notFound = append(j.notFound, "etcd")
 	}
 	clusters := clustersOf(j.members)
@@ -196,9 +205,9 @@ func (j *judgement) judgeCluster(c etcdCluster) {
 	}
 	for _, id := range v.unreported {
 		if j.mayBeUp(id) {
-			j.refuseUnless(Unchecked, NoData, "no agent reports on member %s of %s: it is down, or its host has no agent", id, c.label)
+			j.refuseUnless(Unchecked, NoData, "no agent reports on %s: it is down, or its host has no agent", nameMember(id.String(), c.label))
 		} else {
-			j.refuse(NoData, "no agent reports on member %s of %s, and another member does not reach it", id, c.label)
+			j.refuse(NoData, "no agent reports on %s, and another member does not reach it", nameMember(id.String(), c.label))
 		}
 	}
 	j.judgeConnections(v.working)

@@ -21,6 +21,7 @@ var checks = []string{"etcd", "apiserver", "scheduler", "controller-manager", "k
 type State struct {
 	Instances map[fault.Name]bool `json:"instances,omitempty"` // by component: whether it is ready
 	Etcd      []Member            `json:"etcd,omitempty"`      // the members that it checks
+	Datastore string              `json:"datastore,omitempty"` // the database on it that the cluster has in place of etcd
 
 	Maintenance   string    `json:"maintenance,omitempty"`   // such as "cordoned"
 	CordonedSince time.Time `json:"cordoned_since,omitzero"` // zero if it is not known
@@ -48,6 +49,7 @@ func stateOf(snapshot *health.Snapshot) (s State) {
 	for _, state := range health.EtcdStates(snapshot.FactsOf(health.EtcdStateFact)) {
 		s.Etcd = append(s.Etcd, Member{EtcdState: state, Address: state.Endpoint})
 	}
+	s.Datastore = snapshot.FactsOf(health.Datastore).About("").Value
 	for _, f := range snapshot.FactsOf(health.CordonedSince) {
 		s.CordonedSince = f.Time()
 	}

@@ -70,6 +70,9 @@ func missingChecks(v *clusterview.View) []Gap {
 		if slices.Contains(checks, "docker") {
 			checks = append(checks, "cri")
 		}
+		if len(v.Nodes[i].LastFacts(health.Datastore)) > 0 { // the cluster has no etcd
+			checks = append(checks, "etcd")
+		}
 		missing = slices.DeleteFunc(missing, func(g Gap) bool { return slices.Contains(checks, g.ID) })
 	}
 	if unknown > 0 && len(missing) > 0 {

@@ -55,6 +55,7 @@ func TestCoverage(t *testing.T) {
 	}{
 		"everything runs":             {nodes{worker, complete, withoutFacts}, ""},
 		"checks run nowhere":          {nodes{worker, muting, muting}, "Not covered: etcd, smoke test. 2 findings muted."},
+		"SQLite replaces etcd":        {nodes{worker, compactNode("disk", health.Fact{Name: health.Datastore, Value: "SQLite"})}, "Not covered: smoke test."},
 		"etcd is on a dead node":      {nodes{worker, {Last: complete.Snapshot}}, ""},
 		"etcd is on 0.2.0":            {nodes{worker, nodeOf020(t, "etcd")}, "Not covered: smoke test."},
 		"0.2.0 on a compact node":     {nodes{worker, withoutFacts}, "Not covered: unknown (no list of checks from 1 node)."},

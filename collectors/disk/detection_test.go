@@ -210,6 +210,26 @@ func TestOtherDataDir(t *testing.T) {
 	checktest.Start(t, s, env).Run(t).Expect("/srv", health.Warning, "holds the cluster's SQLite database, containers and images")
 }
 
+// k3s creates a directory for etcd also if it uses SQLite.
+func TestSQLiteInPlaceOfEtcd(t *testing.T) {
+	t.Parallel()
+	const database = "/var/lib/rancher/k3s/server/db"
+	node := newFakeNode(t)
+	node.setMounts("8:1 / ext4 /dev/sda1")
+	node.write("root"+database+"/state.db", "")
+	node.write("root"+database+"/etcd/name", "")
+	try.Must(t, os.MkdirAll(filepath.Join(node.root, "root", database, ".grapevine-fsync/in-the-way"), 0o755))
+	env := checktest.Env()
+	env.Files = node.files()
+	got := checktest.Start(t, lenientSettings(), env).Run(t)
+	if reason := got.Verdict("/").Reason; !strings.Contains(reason, database) || strings.Contains(reason, "etcd") {
+		t.Errorf("the reason is %q", reason)
+	}
+	if want := (health.Fact{Name: health.Datastore, Value: "SQLite"}); !slices.Contains(got.Facts, want) {
+		t.Errorf("the facts are %v", got.Facts)
+	}
+}
+
 // Of a path that does not exist, the file system is checked on which it would be.
 func TestMissingPath(t *testing.T) {
 	t.Parallel()

@@ -60,6 +60,9 @@ const (
 	dqliteData = "the cluster's dqlite database" // of MicroK8s
 )
 
+// datastores has the names of the databases that replace etcd.
+var datastores = map[string]string{sqliteData: "SQLite", dqliteData: "dqlite"}
+
 // directories returns the configured directories or the default ones. Those in which writes are
 // measured come first, because the first directory on a file system determines what is done there.
 func (s *settings) directories(env *check.Env) []*directory {

@@ -47,7 +47,8 @@ func (c *checker) findFileSystems(ctx context.Context) ([]*fileSystem, networkMo
 
 	var systems []*fileSystem
 	for i, d := range c.directories {
-		if d.optional && errors.Is(d.err, fs.ErrNotExist) {
+		isAbsent := d.optional && errors.Is(d.err, fs.ErrNotExist)
+		if isAbsent || c.isUnusedEtcd(d) {
 			continue
 		}
 		m := mounted[i]
@@ -59,6 +60,13 @@ func (c *checker) findFileSystems(ctx context.Context) ([]*fileSystem, networkMo
 		}
 	}
 	return systems, network
+}
+
+// isUnusedEtcd reports whether a directory is an empty one in that of another database. k3s creates one for etcd also if it uses SQLite.
+func (c *checker) isUnusedEtcd(d *directory) bool {
+	return d.err == nil && d.database == "" && slices.ContainsFunc(c.directories, func(parent *directory) bool {
+		return parent.database == sqliteData && d.path == parent.path+"/etcd"
+	})
 }
 
 // contains also finds a file system that is mounted at several places, by its device number.

@@ -10,6 +10,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 func (c *checker) judgeFileSystem(r *check.Report, s *fileSystem) {
@@ -17,6 +18,9 @@ func (c *checker) judgeFileSystem(r *check.Report, s *fileSystem) {
 	if s.database() != "" {
 		subject.Of(fault.EtcdDiskKind)
 		subject.Note("holds %s", s.database())
+	}
+	if datastore, replacesEtcd := datastores[s.database()]; replacesEtcd {
+		r.Fact(health.Datastore, "", datastore)
 	}
 	if breaks := s.breaks(); len(breaks) > 0 {
 		subject.Breaks(breaks...)
