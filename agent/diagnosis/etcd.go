@@ -1,10 +1,12 @@
 package diagnosis
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/grapevine-mesh/grapevine/agent/advice"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
@@ -14,12 +16,13 @@ import (
 type reportedMember struct {
 	health.EtcdState
 	node   string
-	voters int // 0 for a learner, which lists no members
+	voters int  // 0 for a learner, which lists no members
+	isLost bool // its node is not reached, so this is its last report
 }
 
 func membersReportedBy(n *clusterview.Node) (members []reportedMember) {
-	for _, state := range health.EtcdStates(n.Snapshot.FactsOf(health.EtcdStateFact)) {
-		members = append(members, reportedMember{state, n.Name, len(state.Voters)})
+	for _, state := range health.EtcdStates(n.LastFacts(health.EtcdStateFact)) {
+		members = append(members, reportedMember{state, n.Name, len(state.Voters), !n.Up})
 	}
 	if len(members) > 0 {
 		return members
@@ -27,7 +30,7 @@ func membersReportedBy(n *clusterview.Node) (members []reportedMember) {
 	for _, voters := range n.Snapshot.FactsOf(health.EtcdVoters) { // of version 0.2.0
 		name := n.Snapshot.FactsOf(health.EtcdMember).About(voters.Subject).Value
 		hasLeader := n.Snapshot.FactsOf(health.EtcdHasLeader).About(voters.Subject).Bool()
-		members = append(members, reportedMember{health.EtcdState{Name: name, Responds: name != "", HasLeader: hasLeader}, n.Name, voters.Int()})
+		members = append(members, reportedMember{health.EtcdState{Name: name, Responds: name != "", HasLeader: hasLeader}, n.Name, voters.Int(), !n.Up})
 	}
 	return members
 }
@@ -35,15 +38,18 @@ func membersReportedBy(n *clusterview.Node) (members []reportedMember) {
 // countEtcdMembers returns for each purpose how many members vote, and how many of them respond, if that is known.
 func countEtcdMembers(v *clusterview.View) (main *Etcd, others []Etcd) {
 	byPurpose := map[health.EtcdPurpose][]reportedMember{}
+	var lost []reportedMember
 	for i := range v.Nodes {
-		if n := &v.Nodes[i]; n.Up {
-			for _, m := range membersReportedBy(n) {
+		for _, m := range membersReportedBy(&v.Nodes[i]) {
+			if m.isLost {
+				lost = append(lost, m)
+			} else {
 				byPurpose[m.Purpose] = append(byPurpose[m.Purpose], m)
 			}
 		}
 	}
 	for _, purpose := range slices.Sorted(maps.Keys(byPurpose)) {
-		switch e := countCluster(byPurpose[purpose]); {
+		switch e := countCluster(byPurpose[purpose], lost); {
 		case e.Members == 0 || e.Reachable > e.Members:
 		case purpose == health.MainEtcd:
 			main = &e
@@ -55,7 +61,7 @@ func countEtcdMembers(v *clusterview.View) (main *Etcd, others []Etcd) {
 }
 
 // countCluster counts the members of one purpose. If they form several clusters, it counts the original one.
-func countCluster(members []reportedMember) Etcd {
+func countCluster(members, lost []reportedMember) Etcd {
 	original := slices.MaxFunc(members, func(a, b reportedMember) int { return a.CompareStanding(&b.EtcdState) })
 	e := Etcd{Purpose: original.Purpose}
 	responding := map[string]bool{} // by name, because several nodes may report the same member
@@ -69,10 +75,48 @@ func countCluster(members []reportedMember) Etcd {
 		if m.Responds {
 			responding[m.Name] = true
 		}
+		if m.Local {
+			e.Local++
+		}
+		if m.Responds && m.Local && m.ID != 0 {
+			e.Voters = append(e.Voters, EtcdVoter{Node: m.node, ID: m.ID.String(), IsLeader: m.Leader == m.ID})
+		}
+	}
+	for _, m := range lost {
+		if m.Local && m.Purpose == e.Purpose && slices.Contains(original.Voters, m.ID) {
+			e.Lost = append(e.Lost, m.node)
+		}
 	}
 	e.Nodes = slices.Compact(e.Nodes)
 	e.Reachable = len(responding)
 	return e
+}
+
+// describeSides says how many members of etcd are on each side of a partition. Nobody knows whether those on the other side run.
+func (e *Etcd) describeSides(otherSide []string) (here, there string) {
+	if e == nil {
+		return "", ""
+	}
+	here = fmt.Sprintf("etcd: %d of %d members", max(e.Local, e.Reachable), e.Members)
+	if 2*e.Reachable <= e.Members {
+		here += ", no quorum"
+	}
+	seen := slices.DeleteFunc(slices.Clone(e.Lost), func(node string) bool { return !slices.Contains(otherSide, node) })
+	if len(seen) > 0 {
+		there = fmt.Sprintf("etcd: %d of %d members when last seen", len(seen), e.Members)
+	}
+	return here, there
+}
+
+// describePartition is the headline for nodes that were lost together. They may be off, so it begins with what is certain.
+func (s *Status) describePartition() string {
+	isAlone := len(s.Partition.Reached) == 1
+	if isAlone || !s.Etcd.needsLostNodes() {
+		return s.Partition.String()
+	}
+	lost := slices.Concat(s.Partition.OtherSide, s.Partition.Down)
+	slices.Sort(lost)
+	return text.List(lost, 3) + " are unreachable, and etcd has no quorum without them"
 }
 
 // moveToVoter puts the steps for a learner on a node with a voting member, because a learner rejects them.

@@ -71,15 +71,3 @@ func readSmokeTest(n *clusterview.Node, age float64) *Smoke {
 	}
 	return &Smoke{health.OK, fmt.Sprintf("all %d steps succeeded", steps), age}
 }
-
-// describeSides says how many members of etcd are on each side of a split.
-func (e *Etcd) describeSides() (here, there string) {
-	if e == nil {
-		return "", ""
-	}
-	here = fmt.Sprintf("etcd: %d of %d members", e.Reachable, e.Members)
-	if 2*e.Reachable <= e.Members {
-		here += ", no quorum"
-	}
-	return here, fmt.Sprintf("etcd: %d of %d members", e.Members-e.Reachable, e.Members)
-}

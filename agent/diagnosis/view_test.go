@@ -184,7 +184,7 @@ func expectFacts(t *testing.T, snapshot *health.Snapshot) {
 	})
 	want := Status{
 		Smoke: &Smoke{health.Critical, "dns: it fails", 60}, Expiry: &Expiry{"a", "/soon.crt", noon.Add(time.Hour)},
-		Partition: Partition{Known: 2, Up: 1, Reached: []string{"a"}, OtherSide: []string{"b"}, Since: noon, EtcdHere: "etcd: 1 of 3 members, no quorum", EtcdThere: "etcd: 2 of 3 members"},
+		Partition: Partition{Known: 2, Up: 1, Reached: []string{"a"}, OtherSide: []string{"b"}, Since: noon, EtcdHere: "etcd: 1 of 3 members, no quorum"},
 		Nodes:     []Node{{Checks: map[string]health.Status{"etcd": health.OK, "smoke": health.Critical}}, {Checks: map[string]health.Status{"etcd": health.Unknown}}},
 	}
 	facts := Status{Smoke: got.Smoke, Expiry: got.Expiry, Partition: got.Partition}
