@@ -100,7 +100,7 @@ test: build $(BIN)/etcd $(if $(RACE),cc) ## Run the tests that need only Go (RAC
 	@$(MAKE) --no-print-directory -j2 test-agent test-programs
 
 .PHONY: test-cluster
-test-cluster: build $(servers) packages $(if $(RACE),cc) ## Run all tests, as root: those with Kubernetes nodes, networks and disks, too
+test-cluster: build $(servers) $(BIN)/ufw.tar packages $(if $(RACE),cc) ## Run all tests, as root: those with Kubernetes nodes, networks and disks, too
 	@GRAPEVINE_TEST=cluster $(MAKE) --no-print-directory -j2 test-agent test-programs
 
 # These packages are tested without the race detector: the tests start programs, which it does not see, those of advice,

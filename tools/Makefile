@@ -8,7 +8,7 @@ flannel_pkg  := github.com/flannel-io/flannel
 build_server := CGO_ENABLED=0 $(GO) build
 
 .PHONY: tools
-tools: $(servers) $(linter) packages ## Install all that tests and lint run, also Debian packages: etcd, Kubernetes, container runtimes, ...
+tools: $(servers) $(linter) $(BIN)/ufw.tar packages ## Install all that tests and lint run, also Debian packages: etcd, Kubernetes, container runtimes, ...
 
 $(BIN)/etcd: tools/etcd/go.sum
 	cd tools/etcd && $(build_server) -ldflags '-s -w' -o $@ go.etcd.io/etcd/server/v3
@@ -30,6 +30,18 @@ $(BIN)/coredns: tools/coredns/main.go tools/coredns/go.sum
 $(BIN)/kine: tools/kine/go.sum
 	cd tools/kine && $(build_server) -ldflags '-s -w' -o $@ github.com/k3s-io/kine
 	@touch $@
+
+# It takes a quarter of an hour to build, so `make tools` leaves it out. Without inlining and DWARF the compiler is faster.
+# SQLite needs a C compiler. k3s refuses to start unless UpstreamGolang is the Go that built it.
+k3s_pkg     := github.com/k3s-io/k3s
+k3s_version := v1.35.1+k3s1
+k3s_tags    := ctrd netcgo osusergo providerless urfave_cli_no_docs no_cri_dockerd
+k3s_ldflags  = -X $(k3s_pkg)/pkg/version.Version=$(k3s_version) -X $(k3s_pkg)/pkg/version.UpstreamGolang=$$($(GO) env GOVERSION) \
+               -X k8s.io/client-go/pkg/version.gitVersion=$(k3s_version) -X k8s.io/component-base/version.gitVersion=$(k3s_version)
+$(BIN)/k3s: tools/k3s/go.sum | cc
+	cd tools/k3s && CGO_ENABLED=1 $(GO) build -tags '$(k3s_tags)' -gcflags 'all=-l -dwarf=false' \
+	  -ldflags "-s -w $(k3s_ldflags)" -o $@.new $(k3s_pkg)/cmd/server
+	@mv $@.new $@
 
 # Two backends become empty packages: one needs a C compiler, and the other the SDK of a cloud. Its go.mod has the version, too.
 $(BIN)/flanneld: tools/flannel/go.sum
@@ -132,6 +144,10 @@ $(BIN)/sshd.tar:
 	mkdir -p $(BIN) && dir=$$(mktemp -d) && cd $$dir && $(call download,openssh-server libwrap0 libnsl2 sudo) && \
 	  for package in *.deb; do dpkg-deb --extract $$package .; done && tar -cf $@ --exclude=usr/share usr && rm -r $$dir
 
+# The files of ufw. Installed here, it would be a firewall of this machine.
+$(BIN)/ufw.tar:
+	mkdir -p $(BIN) && dir=$$(mktemp -d) && cd $$dir && $(call download,ufw) && dpkg-deb --fsys-tarfile *.deb >$@ && rm -r $$dir
+
 download = { apt-get download -q $(1) || { apt-get update -q && apt-get download -q $(1); }; }
 
 # unpack copies FILES of a Debian PACKAGE to bin/. The package is not installed, because it would run a service.
@@ -153,10 +169,10 @@ cc:
 # Debian packages: what tests start on hosts of their own, and what runbooks have people type.
 packages      := containerd runc containernetworking-plugins docker.io iptables nftables iproute2 conntrack e2fsprogs dnsmasq-base dbus-daemon \
                  prometheus-alertmanager etcd-client bind9-dnsutils curl ethtool iputils-ping iputils-tracepath netcat-openbsd \
-                 openssl procps rpm smartmontools sysstat systemd tcpdump chromium fonts-inter influxdb victoria-metrics haproxy iputils-arping openssh-client
+                 openssl procps rpm smartmontools sysstat systemd tcpdump chromium fonts-inter influxdb victoria-metrics haproxy iputils-arping openssh-client python3
 package_files := containerd runc /usr/lib/cni/bridge dockerd iptables nft ip conntrack mkfs.ext4 dnsmasq dbus-daemon \
                  prometheus-alertmanager etcdctl dig curl ethtool ping tracepath nc \
-                 openssl ps rpm smartctl iostat systemctl tcpdump chromium influxd victoria-metrics haproxy arping ssh
+                 openssl ps rpm smartctl iostat systemctl tcpdump chromium influxd victoria-metrics haproxy arping ssh /usr/bin/python3
 .PHONY: packages
 packages:
 	@$(call install,$(packages),$(package_files))

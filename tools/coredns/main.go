@@ -1,4 +1,4 @@
-// Command coredns is CoreDNS with the plugins of kubeadm's Corefile. The released program has many
+// Command coredns is CoreDNS with the plugins in the Corefiles of kubeadm and k3s. The released program has many
 // more, which take long to build.
 package main
 
@@ -7,6 +7,7 @@ import (
 	_ "github.com/coredns/coredns/plugin/errors"
 	_ "github.com/coredns/coredns/plugin/forward"
 	_ "github.com/coredns/coredns/plugin/health"
+	_ "github.com/coredns/coredns/plugin/hosts"
 	_ "github.com/coredns/coredns/plugin/kubernetes"
 	_ "github.com/coredns/coredns/plugin/loadbalance"
 	_ "github.com/coredns/coredns/plugin/loop"
