@@ -35,7 +35,7 @@ func findBlamed(c *clusterState, p *problem) *problem {
 // followBlame returns the problem that p blames, or else what would explain such a problem.
 func (c *clusterState) followBlame(p *problem, blamed fault.Suspect) *problem {
 	f := c.engine.faults[blamed.Fault]
-	if f == nil || f.Name == p.fault.Name {
+	if f == nil || f.Name == p.fault.Name || isAboutPod(blamed) {
 		return nil
 	}
 	in := area{nodes: c.nodesBehind(p), anyNode: true, warnings: true}

@@ -44,6 +44,7 @@ func newModel() model {
 		leads: []rule[lead]{
 			{"one program", findMainPart},
 			{"same thing", findOriginal},
+			{"named pod", findNamedPod},
 			{"blamed", findBlamed},
 			{"last server", findLastServer},
 			{"same node", findOnSameNode},

@@ -78,7 +78,9 @@ func (p *problem) adopt(cause *problem) {
 // that follows from a disk that failed at 12:06, the kubelet does not follow from them.
 func skipLateLinks(c *clusterState) {
 	for _, p := range c.problems {
-		if p.original != nil && p.original.fault.Each {
+		isSameSubject := p.original != nil && p.original.fault.Each
+		isNamedPod := p.cause != nil && p.namesPod(p.cause)
+		if isSameSubject || isNamedPod {
 			continue // two checks name the same subject, and either may notice it first
 		}
 		for above := p.cause; above != nil; above = above.cause {

@@ -38,6 +38,15 @@ var examples = []struct{ rule, lines, want string }{
 		0s  n1 critical kubelet healthz form=not-running
 		30s n1 critical system units form=failed-service breaks=kubelet unit=kubelet.service`,
 		"kubelet n1 (system n1)"},
+	{"named pod", `
+		0s  n1 critical aggregated-api v1beta1.metrics.k8s.io blames=pods@kube-system/metrics-server-x7k2p blames=kubelet@n2
+		0s  n2 warning pods kube-system/exporter-b4x9z breaks=nothing
+		20m n2 warning pods kube-system/metrics-server-x7k2p breaks=nothing`,
+		"pods n2 (aggregated-api n1), ? pods n2"},
+	{"named pod", `
+		0s n1 critical scheduling scheduling form=awaited-program blames=pods@kube-system/cloud-controller
+		5m n3 warning pods kube-system/cloud-controller-5d78c9869d-x7k2p form=crashes breaks=nothing`,
+		"pods n3 (scheduling n1)"},
 	{"blamed", `
 		0s n1 warning full-disk / breaks=nothing
 		1m n1 critical lease node blames=full-disk`,

@@ -129,7 +129,7 @@ func hasOwnReason(c *clusterState, l link) bool {
 		return l.via.guess || isMild
 	}
 	// So does a finding that blames a disk or a certificate, as far as the network is concerned.
-	blamed := c.engine.faults[l.effect.firstBlamed()]
+	blamed := c.engine.faults[l.effect.statedBlame().Fault]
 	blamesGround := blamed != nil && blamed.Level == fault.Ground
 	return blamesGround && l.suspect.Status != health.Critical && slices.Contains(l.via.path, fault.HostNetwork)
 }

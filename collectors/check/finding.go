@@ -28,6 +28,7 @@ type Finding struct {
 	summary   string // the beginning of Text, without the details
 	harm      time.Time
 	exhausted bool
+	ifBroken  bool // of Blamed
 	log       *health.LogLine
 	kind      *fault.Kind // of Fault
 	names     fault.Names
@@ -65,10 +66,16 @@ func (f *Finding) Measured(evidence health.Evidence) *Finding {
 	return f.set(func() { f.Evidence = evidence })
 }
 
-// Blames says what explains the finding: a fault, and where it is if that is known: a node,
+// Blames says what explains the finding according to its error: a fault, and where it is if that is known: a node,
 // its address, or a subject.
 func (f *Finding) Blames(name fault.Name, where ...string) *Finding {
 	return f.set(func() { f.Blamed = append(f.Blamed, fault.Suspect{Fault: name, Where: strings.Join(where, " ")}) })
+}
+
+// Suspects is Blames for what would explain the finding if it were broken, such as the node of a pod that does not
+// answer. It only links the finding to a problem that another check reports. A finding uses one of the two.
+func (f *Finding) Suspects(name fault.Name, where ...string) *Finding {
+	return f.Blames(name, where...).set(func() { f.ifBroken = true })
 }
 
 // RulesOut says what does not explain the finding, as the check has seen.

@@ -45,7 +45,7 @@ func blameBackends(ctx context.Context, api *kube.Client, finding *check.Finding
 	endpoints, _ := readEndpoints(ctx, api, service)
 	for _, endpoint := range firstFew(endpoints) {
 		if name := ptr.Deref(endpoint.NodeName, ""); name != "" {
-			finding.Blames(fault.Kubelet, name).Blames(fault.Overlay, name)
+			finding.Suspects(fault.Kubelet, name).Suspects(fault.Overlay, name)
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (s *shortage) report(subject *check.Subject, last *waitingPod, nodes []node
 		return finding.Is(fault.NoFittingNode)
 	}
 	for _, n := range failed[:min(len(failed), maxNamedNodes)] {
-		finding.Blames(fault.Kubelet, n.name)
+		finding.Suspects(fault.Kubelet, n.name)
 	}
 	return finding
 }

@@ -95,7 +95,7 @@ func (c *checker) judgeSilent(subject *check.Subject, s *server, all []*server) 
 		subject.Critical("does not answer because its Service selects no pod: the selector is %s, but the pods have %s", c.discovery.wrongSelector, addon.DNSSelector).
 			Is(fault.WrongSelector)
 	case s.isClusterDNS() && hasNoEndpoints:
-		subject.Critical("does not answer: %s; the API server lists no ready endpoint of cluster DNS", problem).Is(fault.NoEndpoints).Blames(fault.Pods, "dns")
+		subject.Critical("does not answer: %s; the API server lists no ready endpoint of cluster DNS", problem).Is(fault.NoEndpoints).Suspects(fault.Pods, "dns")
 	case s.isClusterDNS() && s.Addr().IsLinkLocalUnicast():
 		subject.Critical("does not answer: %s; it is the DNS cache of this node", problem).Is(fault.LocalCache)
 	case s.isClusterDNS() && otherAnswers(func(other *server) bool { return other.endpoint != nil }):

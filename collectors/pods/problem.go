@@ -61,7 +61,7 @@ func judgePod(now time.Time, pod *corev1.Pod, lastError string, notReady check.L
 		return bad, &problem{"NotReady", func(s *check.Subject) *check.Finding {
 			finding := s.Took(age, notReady, "has not been ready for %[2]s: %[3]s", text.Duration(age), cmp.Or(podstart.Quote(message), "no reason is given"))
 			if message == "" { // the kubelet gives one, and the controller of nodes that are not ready does not
-				finding.Blames(fault.Lease).Breaks()
+				finding.Suspects(fault.Lease).Breaks()
 			}
 			return finding
 		}}

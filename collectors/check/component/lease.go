@@ -29,7 +29,7 @@ func (c *checker) checkLease(ctx context.Context, r *check.Report, flags map[str
 	lease, err := c.lease.Read(ctx)
 	if c.hasWrongServer(ctx, r.Now(), err) {
 		subject.Critical("is out of reach for %s: its kubeconfig names %s, where %v; the kubelet reaches another address", c.component.Program, c.api.Host(ctx), err).
-			Is(fault.WrongServer).Blames(fault.APIServer)
+			Is(fault.WrongServer).Suspects(fault.APIServer)
 		return
 	}
 	// Without the flag there may be no election: k3s with SQLite has none, and no lease or a very old one.

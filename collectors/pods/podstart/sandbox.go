@@ -107,7 +107,7 @@ func reportEvent(node *check.Subject, e event, pods group) {
 	case e.reason == mountFailed: // the controller manager provides the CA certificate that is mounted with each token
 		finding := reportSandbox(node, fault.PodsUnprepared, e.message, pods)
 		if ownVolumeError.MatchString(e.message) {
-			finding.Blames(fault.ControllerManager)
+			finding.Suspects(fault.ControllerManager)
 		}
 		return
 	case e.reason == cgroupFailed:
@@ -122,7 +122,7 @@ func reportEvent(node *check.Subject, e event, pods group) {
 	case diskError.MatchString(e.message):
 		finding.Blames(fault.FullDisk, pods[0].Spec.NodeName)
 	case connectionError.MatchString(e.message): // many network plugins call the API server by its Service
-		finding.Blames(fault.Service, pods[0].Spec.NodeName)
+		finding.Suspects(fault.Service, pods[0].Spec.NodeName)
 	default:
 		finding.RulesOut(fault.APIServer)
 	}
