@@ -19,6 +19,7 @@ const (
 	CertificateExpiry FactName = "certificate-expiry" // by path: a time
 	Serves            FactName = "serves"             // by component that the whole cluster needs: whether its instance on this node is ready
 	TopUsers          FactName = "top-users"          // by resource that is short: its largest users, for people
+	BlamedLog         FactName = "blamed-log"         // by fault and subject of a problem that blames the node: a LogLine as JSON
 )
 
 // The facts about the network. Their value is true; otherwise they are absent.
@@ -58,6 +59,12 @@ const (
 	Setup     FactName = "setup"      // by change.Key: a value, or the checksum of a file
 	Change    FactName = "change"     // by its time in milliseconds and a checksum: a change.Change as JSON
 	ChangeGap FactName = "change-gap" // by path that is not scanned: since when, a space, and why
+	// ChangeCount is the number of changes that the node has ever shared. Receivers learn from it that they have missed some.
+	ChangeCount FactName = "change-count"
+	// Content is the checksum of a file without its comments, and without the addresses and names of its node, by change.Key.
+	Content FactName = "content"
+	// ChangeOnTrial is a difference from the last good state: a change.Trial as JSON.
+	ChangeOnTrial FactName = "change-on-trial"
 	// ClockReference is the time at which a problem got its status, by the clock of its node. Frames have the age of
 	// the same moment, so receivers can correct the times of changes. Its subject is the check and subject of the problem.
 	ClockReference FactName = "clock-reference"
