@@ -106,6 +106,10 @@ func (c *Cause) isIn(situation fault.Situation) bool {
 		return c.EtcdMembers == 1
 	case fault.AgentInPod:
 		return c.Node.Pod
+	case fault.UFWBlocksPort:
+		return c.Names[fault.UFWBlank] != "" && c.Names[fault.UFWBlank] != fault.Routed
+	case fault.UFWBlocksRouting:
+		return c.Names[fault.UFWBlank] == fault.Routed
 	case fault.OnServer:
 		return c.Node.Server
 	case fault.NoEtcd:

@@ -10,9 +10,27 @@ const (
 // IsObstacle reports whether a node has found in its own kernel what stops the packets.
 func (f Form) IsObstacle() bool { return f == Firewall || f == NoForwarding }
 
+// The blanks of Firewall. They are only filled in if a command of ufw lets the packets pass.
+const (
+	UFWBlank         Blank = "DIRECTION" // "in", "out" or Routed; the other blanks are not for Routed
+	SourceBlank      Blank = "FROM"
+	DestinationBlank Blank = "TO"
+	PortBlank        Blank = "PORT"
+	ProtocolBlank    Blank = "PROTOCOL"
+)
+
+// Routed is what ufw calls the packets that a node forwards.
+const Routed = "routed"
+
 var firewallVariant = Variant{Steps: []Step{
-	{On: FaultyNode, Text: "Find the firewall chain and its counters", Command: "nft list ruleset | grep -E '^table|chain|drop|reject' | grep -v 'chain KUBE-'"},
-	{Text: "Delete the firewall rule, or accept the pod network before it. Do that in the program that has set it, such as Docker, ufw or firewalld"},
+	{
+		On: FaultyNode, Does: Fix, If: UFWBlocksPort,
+		Text:    "Open the port in ufw for the other nodes",
+		Command: "ufw prepend allow DIRECTION from FROM to TO port PORT proto PROTOCOL",
+	},
+	{On: FaultyNode, Does: Fix, If: UFWBlocksRouting, Text: "Let ufw forward packets", Command: "ufw default allow routed"},
+	{On: FaultyNode, Text: "See the rules of the firewall that drop packets", Command: "nft list ruleset | grep -E '^table|chain|drop|reject' | grep -v 'chain KUBE-'"},
+	{Does: Fix, Text: "If the firewall still drops the packets, delete its rule, or accept the pod network before it. Do that in the program that has set the rule"},
 }}
 
 var noForwardingVariant = Variant{Steps: []Step{

@@ -64,11 +64,13 @@ type Situation int
 
 // The situations.
 const (
-	OnlyEtcdMember Situation = iota + 1 // etcd has a single member
-	NoEtcd                              // the node has no etcd member
-	LogIsRead                           // the finding has a line from the log
-	AgentInPod                          // the agent of the node runs in a pod
-	OnServer                            // the node has a part of the control plane
+	OnlyEtcdMember   Situation = iota + 1 // etcd has a single member
+	NoEtcd                                // the node has no etcd member
+	LogIsRead                             // the finding has a line from the log
+	AgentInPod                            // the agent of the node runs in a pod
+	UFWBlocksPort                         // ufw drops the packets for a port of the node, or from it
+	UFWBlocksRouting                      // ufw drops the packets of pods by default
+	OnServer                              // the node has a part of the control plane
 )
 
 // Form tells apart cases of a fault that have different reasons or need different steps. It is empty for the usual case.

@@ -1,0 +1,7 @@
+package change
+
+// The values of Change.What that say that a file is gone or new. All others describe an edit.
+const (
+	Removed = "removed"
+	NewFile = "new file"
+)
