@@ -22,17 +22,50 @@ func topUsersOf(n *clusterview.Node) map[fault.Resource]string {
 	return users
 }
 
-// addTopUsers names the users of a resource whose lack can make the thing slow or silent.
+// addTopUsers names the users of a resource whose lack explains that the thing is slow or silent.
 func (c *clusterState) addTopUsers(g *Group) {
 	first := g.problems[0]
 	n := c.listed[first.site]
-	if n == nil || !first.Form.MayBeStarved() {
+	if n == nil {
 		return
 	}
-	for _, resource := range first.fault.StarvedOf {
+	for _, resource := range c.shortagesBehind(first) {
 		if users := n.TopUsers[resource]; users != "" {
 			g.Details = strings.TrimPrefix(fmt.Sprintf("%s; largest users of %s on %s: %s", g.Details, resource, n.Node, users), "; ")
 			return
 		}
 	}
+}
+
+// shortagesBehind returns the resources whose lack would explain a problem, the most likely first.
+func (c *clusterState) shortagesBehind(p *problem) []fault.Resource {
+	isExpected := p.nodeAway || p.Status == health.Unknown
+	if isExpected || !p.Form.MayBeStarved() {
+		return nil
+	}
+	if p.fault.Name == fault.System {
+		return []fault.Resource{fault.Resource(p.Names[fault.ResourceBlank])}
+	}
+	isSilent := p.fault.Name == fault.Silent || p.fault.Name == fault.Agent
+	var shortages []fault.Resource
+	for _, resource := range p.fault.StarvedOf {
+		switch resource {
+		case fault.DiskIO: // a busy disk does not slow down another one
+			for device := range strings.FieldsSeq(p.Names[fault.DevicesBlank]) {
+				shortages = append(shortages, fault.DiskIOOn(device))
+			}
+		case fault.ProcessIDs: // they slow nothing down, but may have run out after the last report
+			if isSilent {
+				shortages = append(shortages, resource)
+			}
+		case fault.Processors: // they neither disconnect a node, nor end a program, nor block one in the kernel
+			isGone := isSilent && !c.hung[p.site]
+			if !isGone && p.fault.Name != fault.Kernel {
+				shortages = append(shortages, resource)
+			}
+		case fault.Memory:
+			shortages = append(shortages, resource)
+		}
+	}
+	return shortages
 }

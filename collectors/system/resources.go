@@ -13,6 +13,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
 // minAvailable is the share of available memory at which the node itself is not short of memory.
@@ -43,6 +44,7 @@ func (c *checker) checkMemory(r *check.Report) {
 		if available < minAvailable {
 			subject.Limit(stats.Full.Avg60/100, c.Thresholds.MemoryPressure,
 				"is short of memory: all tasks waited for it during %s of the last minute, and %s of it is available", text.Percent(available)).
+				Fills(fault.ResourceBlank, string(fault.Memory)).
 				ExhaustedFrom(check.Full)
 		}
 	}
@@ -90,6 +92,7 @@ func (c *checker) checkThreads(r *check.Report) {
 	threads.Set(r, float64(count))
 	threadsLimit.Set(r, float64(limit))
 	subject.Limit(float64(count)/float64(limit), c.Thresholds.Threads, "can start few more threads: %s of its process IDs are in use, %d of %d", count, limit).
+		Fills(fault.ResourceBlank, string(fault.ProcessIDs)).
 		ExhaustedFrom(check.Full)
 }
 

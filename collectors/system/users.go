@@ -3,26 +3,25 @@ package system
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"maps"
 	"math"
 	"runtime"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
-	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/cgroups"
 )
 
 const (
-	maxUsers   = 3
-	sampleTime = 500 * time.Millisecond // over which rates are measured
-	minCores   = 0.1                    // who uses less starves nobody: the shortage is over, or the hypervisor causes it
+	maxUsers = 3
+
+	// A user explains a shortage from these shares on.
+	minShare     = 0.1    // of what is in use
+	minOfLargest = 0.25   // of what the largest user has
+	minTogether  = 1. / 3 // of what is in use, with the others that are named
 
 	// A resource is short from these values on. They are below the limits of findings, because a starved node may fall
 	// silent, and its last frame is then the only evidence.
@@ -34,9 +33,15 @@ const (
 
 // topUsers are the largest users of a resource.
 type topUsers struct {
-	first  cgroups.Owner
-	amount float64 // of the first
+	device string // of fault.DiskIO
+	users  []user
 	text   string
+}
+
+func (t topUsers) isSimilar(last topUsers) bool {
+	return t.device == last.device && slices.EqualFunc(t.users, last.users, func(a, b user) bool {
+		return a.name == b.name && math.Abs(a.share-b.share) < b.share/4
+	})
 }
 
 func (c *checker) isShort(resource fault.Resource) bool {
@@ -73,70 +78,62 @@ func (c *checker) reportUsers(ctx context.Context, r *check.Report) {
 	ctx, cancel := check.Part(ctx, 1./2) // a starved node must still finish its run
 	defer cancel()
 	before := c.users
-	c.users = map[fault.Resource]topUsers{}
+	c.users = map[fault.Resource][]topUsers{}
 	for _, resource := range fault.Resources {
 		if !c.isShort(resource) {
 			continue
 		}
-		users := c.rank(resource, c.measure(ctx, resource))
-		last := before[resource]
-		isSimilar := last.first == users.first && math.Abs(users.amount-last.amount) < last.amount/4
-		if isSimilar || ctx.Err() != nil {
-			users = last // each change of a fact is sent to all nodes, and an incomplete ranking may be wrong
+		rankings := c.findUsers(ctx, resource)
+		if ctx.Err() != nil || slices.EqualFunc(rankings, before[resource], topUsers.isSimilar) {
+			rankings = before[resource] // each change of a fact is sent to all nodes, and an incomplete ranking may be wrong
 		}
-		c.users[resource] = users
-		if users.text != "" {
-			r.Fact(health.TopUsers, string(resource), users.text)
+		c.users[resource] = rankings
+		var texts []string
+		for _, users := range rankings {
+			if users.device == "" {
+				texts = append(texts, users.text)
+				continue
+			}
+			r.Fact(health.TopUsers, string(fault.DiskIOOn(users.device)), users.text)
+			texts = append(texts, users.text+" on "+users.device)
+		}
+		if len(texts) > 0 {
+			r.Fact(health.TopUsers, string(resource), strings.Join(texts, "; "))
 		}
 	}
 }
 
-// measure returns what each owner uses: of processors and disks, per second.
-func (c *checker) measure(ctx context.Context, resource fault.Resource) map[cgroups.Owner]float64 {
-	began := time.Now()
-	usage := cgroups.Usage(ctx, c.env.Files.Sys, resource)
-	if resource == fault.Memory || resource == fault.ProcessIDs || len(usage) == 0 {
-		return usage
-	}
-	wake.Sleep(ctx, sampleTime)
-	seconds := time.Since(began).Seconds()
-	later := cgroups.Usage(ctx, c.env.Files.Sys, resource)
-	for owner, earlier := range usage {
-		usage[owner] = (later[owner] - earlier) / seconds
-	}
-	return usage
+// user is a pod, a service, or the part of a resource that has no owner.
+type user struct {
+	name   string
+	share  float64 // of what is in use
+	amount string
 }
 
-// rank leaves out users that have less than a tenth of what the largest has.
-func (c *checker) rank(resource fault.Resource, usage map[cgroups.Owner]float64) topUsers {
-	maps.DeleteFunc(usage, func(_ cgroups.Owner, amount float64) bool { return amount <= 0 })
-	owners := slices.SortedFunc(maps.Keys(usage), func(a, b cgroups.Owner) int { return cmp.Compare(usage[b], usage[a]) })
-	if len(owners) == 0 {
-		return topUsers{}
-	}
-	if resource == fault.Processors && usage[owners[0]] < minCores {
-		return topUsers{}
-	}
-	var names []string
-	for _, owner := range owners[:min(len(owners), maxUsers)] {
-		if usage[owner] < usage[owners[0]]/10 {
+// withoutOwner is the name for what no cgroup accounts for.
+const withoutOwner = "the kernel and others without an owner"
+
+func (c *checker) nameOf(owner cgroups.Owner) string {
+	return text.Clip(cmp.Or(owner.Unit, "pod "+c.env.Pods.Name(owner.PodUID)), 60)
+}
+
+// rank returns the users that explain a shortage: none if many small ones share the resource.
+func rank(device string, users []user) []topUsers {
+	slices.SortFunc(users, func(a, b user) int { return cmp.Or(cmp.Compare(b.share, a.share), cmp.Compare(a.name, b.name)) })
+	top := topUsers{device: device}
+	var texts []string
+	together := 0.0
+	for _, u := range users[:min(len(users), maxUsers)] {
+		if u.share < max(minShare, users[0].share*minOfLargest) {
 			break
 		}
-		name := cmp.Or(owner.Unit, "pod "+c.env.Pods.Name(owner.PodUID))
-		names = append(names, fmt.Sprintf("%s (%s)", text.Clip(name, 60), describeAmount(resource, usage[owner])))
+		top.users = append(top.users, u)
+		texts = append(texts, u.name+" ("+u.amount+")")
+		together += u.share
 	}
-	return topUsers{owners[0], usage[owners[0]], strings.Join(names, ", ")}
-}
-
-func describeAmount(resource fault.Resource, amount float64) string {
-	switch resource {
-	case fault.Memory:
-		return text.Size(amount)
-	case fault.DiskIO:
-		return text.Size(amount) + "/s"
-	case fault.Processors:
-		return fmt.Sprintf("%.2f cores", amount)
-	default:
-		return fmt.Sprintf("%.0f", amount)
+	if together < minTogether {
+		return nil
 	}
+	top.text = strings.Join(texts, ", ")
+	return []topUsers{top}
 }
