@@ -15,6 +15,8 @@ lead_etcd() {
 
 await_etcd() { until curl -m 5 -fs http://127.0.0.1:2381/health; do sleep 1; done; }
 
+await_apiserver() { until kubectl get --raw=/readyz --request-timeout=5s; do sleep 1; done; }
+
 # fill_etcd writes until the quota of the database is used up. All versions of the value are kept.
 fill_etcd() {
 	while head --bytes=1000000 /dev/zero | etcd put /filler >/dev/null; do :; done
@@ -50,9 +52,26 @@ expire_certificate() {
 }
 
 # edit_corefile WORD REPLACEMENT changes the configuration of cluster DNS.
-edit_corefile() { kubectl -n kube-system get configmap coredns --output=yaml | sed "s/$1 /$2 /" | kubectl replace --filename=-; }
+edit_corefile() { edit_configmap kube-system coredns "s/$1 /$2 /"; }
+
+restart_dns() {
+	kubectl -n kube-system rollout restart deployment coredns
+	kubectl -n kube-system rollout status deployment coredns
+}
+
+set_dns_target_port() {
+	for port in 0 1; do # UDP and TCP
+		kubectl -n kube-system patch service kube-dns --type=json --patch='[{"op": "replace", "path": "/spec/ports/'$port'/targetPort", "value": '$1'}]'
+	done
+}
 
 delete_dns_pods() { kubectl -n kube-system delete pod --selector=k8s-app=kube-dns --wait=false; }
+
+# edit_configmap NAMESPACE NAME SED
+edit_configmap() { kubectl -n $1 get configmap $2 --output=yaml | sed -E "$3" | kubectl replace --filename=-; }
+
+# replace_pods NAMESPACE LABEL [NODE] deletes the pods of a workload, on all nodes or on one.
+replace_pods() { kubectl -n $1 delete pods --selector=$2 --field-selector=${3:+spec.nodeName=$3}; }
 
 # import_images is needed after a full disk, for which the kubelet removes images: no registry has them.
 import_images() {
@@ -83,6 +102,13 @@ drop_pods_of() { iptables -t raw -A PREROUTING -i eth0 -s $(ip route show via $1
 
 # pause_image has the program /pause. With the arguments "exit 1" it fails.
 pause_image() { kubectl get daemonset workload --output=jsonpath='{..image}'; }
+
+# pull_on NODE starts a pod with an image from a registry that has a name, and refuses connections.
+pull_on() {
+	kubectl run pull-$1 --labels=app=pull --image=cp-1.example.internal:5000/shop:1 --overrides='{"spec": {"nodeName": "'$1'"}}'
+}
+
+delete_pulling_pods() { kubectl delete pods --selector=app=pull --grace-period=1; }
 
 # deploy_application starts a pod on each worker.
 deploy_application() {
