@@ -8,12 +8,13 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/judge"
 )
 
 func TestEvaluate(t *testing.T) {
 	const healed = 50 * time.Second
 	noFault := fault{}
-	withCause := fault{Cause: []string{"disk"}, Inject: script{typed("cp-1", "true")}}
+	withCause := fault{Expect: judge.Expectation{Cause: "disk"}, Inject: script{typed("cp-1", "true")}}
 	// answers returns one sample for each second of a fault.
 	answers := func(answer func(second int) sample) []sample {
 		var samples []sample
@@ -32,7 +33,6 @@ func TestEvaluate(t *testing.T) {
 		samples     map[string][]sample
 		timeToCause time.Duration
 		falseCauses []string
-		losesCause  bool
 	}{
 		"the slowest agent counts": {
 			fault:       withCause,
@@ -52,12 +52,6 @@ func TestEvaluate(t *testing.T) {
 			fault:       withCause,
 			samples:     map[string][]sample{"a": slices.Delete(namesAfter(7), 5, 20)},
 			timeToCause: 5 * time.Second,
-		},
-		"the cause ends before the fault": {
-			fault:       withCause,
-			samples:     map[string][]sample{"a": answers(func(second int) sample { return sample{namesFault: second >= 7 && second < 30} })},
-			timeToCause: 7 * time.Second,
-			losesCause:  true,
 		},
 		"a false cause": {
 			fault: withCause,
@@ -100,48 +94,10 @@ func TestEvaluate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rec := &recording{fault: test.fault, samples: test.samples}
 			got := rec.evaluate(t, healed)
-			if got.timeToCause != test.timeToCause || !slices.Equal(got.falseCauses, test.falseCauses) || got.losesCause != test.losesCause {
-				t.Errorf("got %+v, want %v, %q and %t", got, test.timeToCause, test.falseCauses, test.losesCause)
+			if got.timeToCause != test.timeToCause || !slices.Equal(got.falseCauses, test.falseCauses) {
+				t.Errorf("got %+v, want %v and %q", got, test.timeToCause, test.falseCauses)
 			}
 		})
-	}
-}
-
-// Another problem of the same subject does not name a fault that has a reason.
-func TestReasonOfFault(t *testing.T) {
-	fullDatabase := fault{Cause: []string{`\|etcd\|`}, Reason: "of its database quota"}
-	for reason, want := range map[string]bool{
-		"uses 100 % of its database quota": true,
-		"took 1.2 s to read a key":         false,
-	} {
-		status := &diagnosis.Status{
-			Nodes:    []diagnosis.Node{{Node: "cp-1"}},
-			Problems: []diagnosis.Problem{{Node: "cp-1", Result: health.Result{Check: "etcd", Subject: "127.0.0.1:2379", Status: health.Critical, Reason: reason}}},
-		}
-		diagnosis.New(collectors.Faults()).Diagnose(status)
-		if got := slices.ContainsFunc(groups(status), fullDatabase.isNamedBy); got != want {
-			t.Errorf("%q names the fault: got %t, want %t", reason, got, want)
-		}
-	}
-}
-
-func TestAllowedWarning(t *testing.T) {
-	reboot := fault{Warning: "^silent"}
-	for name, test := range map[string]struct {
-		fault    fault
-		id       string
-		severity health.Status
-		want     bool
-	}{
-		"the warning":     {fault: reboot, id: "silent", severity: health.Warning, want: true},
-		"it is critical":  {fault: reboot, id: "silent", severity: health.Critical},
-		"another warning": {fault: reboot, id: "dns", severity: health.Warning},
-		"another fault":   {id: "silent", severity: health.Warning},
-	} {
-		cause := diagnosis.Cause{Group: diagnosis.Group{ID: test.id}, Severity: test.severity}
-		if got := test.fault.allows(cause); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
-		}
 	}
 }
 

@@ -20,7 +20,7 @@ var (
 )
 
 func TestFaults(t *testing.T) {
-	need.Target(t, "faults", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "haproxy", "arping")
+	need.Target(t, "faults", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "haproxy", "arping", "script")
 	inFiles, err := readFaults(faultFiles...)
 	try.Must(t, err)
 	c := startCluster(t)
@@ -64,17 +64,14 @@ func (c *cluster) run(t *testing.T, f fault, all []fault) {
 		try.Must(t, c.inject(t.Context(), f.Prepare))
 		switch {
 		case f.onlyTestsAdvice():
-			try.Must(t, c.inject(t.Context(), f.Inject))
-			try.Must(t, c.end(t, f))
-		case f.Screen != "":
+			c.record(t, f, func(rec *recording) { rec.observe(1) })
+			c.AwaitRepaired(t)
+		case f.testsReason:
 			try.Must(t, document(all, f, c.lookForReason(t, f)))
 		default:
 			r := c.measure(t, f)
 			try.Must(t, document(all, f, r.columns(f)))
 			complaint = r.complaint(f)
-		}
-		if f.hasOperator() && f.ID != "" {
-			c.AwaitRepaired(t)
 		}
 	})
 	if complaint != "" {
@@ -92,7 +89,7 @@ func (c *cluster) awaitReady(t *testing.T, f fault) {
 	case f.replacesCluster:
 	case f.onlyTestsAdvice():
 		c.AwaitRepaired(t)
-	case f.Screen != "":
+	case f.testsReason:
 		c.awaitRecovery(t)
 	default:
 		c.awaitHealthy(t, f)

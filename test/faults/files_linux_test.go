@@ -6,7 +6,6 @@ import (
 	"go/token"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,26 +15,30 @@ import (
 )
 
 func readAllFaults(t *testing.T) []fault {
-	all, err := readFaults(slices.Concat(faultFiles, []string{"single", "reasons"})...)
+	all, err := readFaults(slices.Concat(faultFiles, []string{"single"}, reasonFiles)...)
 	try.Must(t, err)
 	return all
 }
 
 func TestFaultsAreComplete(t *testing.T) {
+	var names []string
 	for _, f := range readAllFaults(t) {
-		isComplete := f.Name != "" && len(f.Inject) > 0
-		switch {
-		case f.Screen != "":
-			isComplete = isComplete && f.ID != "" && f.Injected != "" && len(f.Heal) > 0
-		case f.onlyTestsAdvice():
-			isComplete = isComplete && f.ID != "" && len(f.Cause) == 0
+		if slices.Contains(names, f.Name) {
+			t.Errorf("two faults have the name %s", f.Name)
 		}
-		if !isComplete {
-			t.Errorf("a field is missing: %+v", f)
+		names = append(names, f.Name)
+		if err := f.Expect.Validate(); err != nil {
+			t.Errorf("%s: %v", f.Name, err)
 		}
-		for _, pattern := range slices.Concat(f.Cause, []string{f.ID, f.Warning, f.Screen}) {
-			if _, err := regexp.Compile(pattern); err != nil {
-				t.Errorf("%s: %v", f.Name, err)
+		for field, isMissing := range map[string]bool{
+			"name":     f.Name == "",
+			"inject":   len(f.Inject) == 0,
+			"injected": f.testsReason && f.Injected == "",
+			"heal":     f.testsReason && len(f.Heal) == 0,
+			"cause":    !f.isMeasured() && !f.Expect.HasCause(),
+		} {
+			if isMissing {
+				t.Errorf("%s has no %s", f.Name, field)
 			}
 		}
 	}

@@ -28,6 +28,7 @@ func (rec *recording) addFindings(now time.Duration, status *diagnosis.Status) {
 	if rec.fault.explanations == nil {
 		return
 	}
+	addProblemsOfCauses(status)
 	for _, problem := range shownProblems(groups(status)) {
 		rec.addSighting(sighting{problem: describe(problem), time: rec.began.Add(now)})
 	}

@@ -45,7 +45,7 @@ func (c *cluster) awaitHealthy(t *testing.T, f fault) {
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
 	defer cancel()
 	try.Must(t, try.Every(time.Second).Wait(ctx, "a healthy cluster before "+f.Name, func(context.Context) error {
-		_, status, err := c.queryStatus(t.Context(), "cp-1")
+		_, status, err := c.queryAnswer(t.Context(), "cp-1")
 		if err != nil {
 			return fmt.Errorf("the agent of cp-1 does not answer: %w", err)
 		}

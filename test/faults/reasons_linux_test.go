@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	patience = flag.Duration("patience", 3*time.Minute, "how long TestReasons waits for a reason, and for the recovery")
+	patience = flag.Duration("patience", 3*time.Minute, "how long a test waits for a reason, and TestReasons for the recovery")
 	commands = flag.String("commands", "", "file or terminal from which TestReasons reads what to do")
 )
 
@@ -50,7 +50,7 @@ func (c *cluster) runMatching(t *testing.T, pattern *regexp.Regexp) {
 	run("healthy-overlay", c.testHealthyOverlay)
 	run("harmless-applications", c.testHarmlessApplications)
 	run("messy-day", c.testMessyDay)
-	all, err := readFaults("reasons")
+	all, err := readFaults(reasonFiles...)
 	if err != nil {
 		t.Error(err)
 	}

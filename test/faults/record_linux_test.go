@@ -2,8 +2,6 @@ package faults
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/test/judge"
 	"github.com/grapevine-mesh/grapevine/test/real"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -23,17 +22,20 @@ const clearTimeout = 100 * time.Second
 // recording has the answers of all agents during and after a fault.
 type recording struct {
 	fault    fault
+	observer string
 	knownIDs []string // of complaints from before the fault
 	dir      string
 	began    time.Time
 
-	healed      time.Duration // when the fault was ended, since it began
+	injected    time.Duration // when the injection was complete, since it began
+	healed      time.Duration // when the fault was ended
 	timeToClear time.Duration // see result
 
 	mu       sync.Mutex
-	samples  map[string][]sample          // by node, oldest first
-	causes   map[string][]diagnosis.Cause // by node: the new ones in its latest answer; none if it does not answer
-	findings []finding                    // only of a fault with explanations, oldest first
+	isHeld   bool // from injected until healed
+	judge    judge.Judge
+	samples  map[string][]sample // by node, oldest first
+	findings []finding           // only of a fault with explanations, oldest first
 }
 
 // sample is the answer of an agent.
@@ -45,22 +47,23 @@ type sample struct {
 	problems    []string      // all results that are not OK, see describe
 }
 
-// record injects a fault, and ends it when hold returns. Meanwhile, it records the answers of all agents. For a fault of
-// the first table it continues until they are clear, or clearTimeout has passed. The directory of the fault gets
-// truth.json, which describes it, tNN.json, the answer of the first node after NN seconds, and from-NODE/ with the answers
-// of the others.
+// record injects a fault, and ends it when hold returns. Meanwhile, it records and judges the answers of all agents. For
+// a fault of the first table it continues until they are clear, or clearTimeout has passed. The directory of the fault gets
+// truth.json, which describes it, screen.txt, the terminal of the observer, tNN.json, the answer of the first node after NN
+// seconds, and from-NODE/ with the answers of the others.
 func (c *cluster) record(t *testing.T, f fault, hold func(*recording)) *recording {
-	_, before, err := c.queryStatus(t.Context(), c.first)
+	_, before, err := c.queryAnswer(t.Context(), c.first)
 	try.Must(t, err)
 	t.Log(f.Injected)
 	rec := &recording{
 		fault:    f,
-		knownIDs: complaintIDs(before),
 		dir:      createRecordingDir(t, f.Name),
 		began:    time.Now(),
+		observer: c.observer,
+		knownIDs: complaintIDs(before),
 		samples:  map[string][]sample{},
-		causes:   map[string][]diagnosis.Cause{},
 	}
+	rec.judge = *judge.New(f.Expect, rec.observer, rec.knownIDs)
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	ctx, stopPolling := context.WithCancel(t.Context())
@@ -74,26 +77,50 @@ func (c *cluster) record(t *testing.T, f fault, hold func(*recording)) *recordin
 		polling.Go(func() { c.poll(ctx, rec, node, nodeDir) })
 	}
 	c.injectAndEnd(t, rec, hold)
-	if f.Screen == "" {
+	if f.isMeasured() {
 		rec.timeToClear = rec.awaitClear(rec.healed, len(c.clients))
 	}
 	return rec
 }
 
 func (c *cluster) injectAndEnd(t *testing.T, rec *recording, hold func(*recording)) {
+	screen := ""
 	defer func() { // also if hold ends the test
+		rec.setHeld(false)
 		rec.healed = time.Since(rec.began)
 		if err := rec.writeTruth(); err != nil {
 			t.Error(err)
 		}
-		if err := c.end(t, rec.fault); err != nil {
+		j := rec.judged()
+		for _, complaint := range j.Verdict(screen) {
+			t.Errorf("%s: %s", rec.fault.Name, complaint)
+		}
+		if err := c.end(t, rec.fault, j); err != nil {
 			t.Errorf("ending the fault: %v", err)
 		}
 	}()
 	if err := c.inject(t.Context(), rec.fault.Inject); err != nil {
 		t.Errorf("injecting the fault: %v", err)
 	}
+	rec.injected = time.Since(rec.began)
+	rec.setHeld(true)
 	hold(rec)
+	if rec.fault.Expect.HasCause() {
+		screen = c.saveScreen(t, rec)
+	}
+}
+
+func (rec *recording) setHeld(isHeld bool) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.isHeld = isHeld
+}
+
+// judged returns a copy of the judge, with what it has found so far.
+func (rec *recording) judged() *judge.Judge {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	return new(rec.judge)
 }
 
 func createRecordingDir(t *testing.T, name string) string {
@@ -101,11 +128,6 @@ func createRecordingDir(t *testing.T, name string) string {
 	try.Must(t, os.RemoveAll(dir))
 	try.Must(t, os.MkdirAll(dir, 0o755))
 	return dir
-}
-
-// saveAnswer writes a file for grapevine status --from.
-func saveAnswer(dir string, after time.Duration, text string) error {
-	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("t%02.0f.json", after.Seconds())), []byte(text), 0o644)
 }
 
 // startAlerting starts a Prometheus that scrapes a node, and an Alertmanager.
@@ -129,10 +151,10 @@ func pageSummaries(inbox *real.Inbox) []string {
 	return summaries
 }
 
-// poll asks an agent every second, and writes some of the answers to dir.
+// poll asks an agent every second. It writes some of the answers to dir, among them all that change the verdict.
 func (c *cluster) poll(ctx context.Context, rec *recording, node, dir string) {
 	writeInterval := 5 * time.Second
-	if rec.fault.Screen != "" { // it may be over after a few seconds
+	if !rec.fault.isMeasured() { // it may be over after a few seconds
 		writeInterval = time.Second
 	}
 	nextWrite := writeInterval
@@ -141,48 +163,25 @@ func (c *cluster) poll(ctx context.Context, rec *recording, node, dir string) {
 	for ; ctx.Err() == nil; <-tick.C {
 		text, status, err := c.queryAnswer(ctx, node)
 		if err != nil {
-			rec.setCauses(node, nil)
 			continue
 		}
 		now := time.Since(rec.began)
-		if now >= nextWrite {
-			rounded := now.Truncate(writeInterval)
-			_ = saveAnswer(dir, rounded, text)
-			nextWrite = rounded + writeInterval
+		if isNews := rec.add(node, now, status); isNews || now >= nextWrite {
+			_ = saveAnswer(dir, now, text)
+			nextWrite = now.Truncate(writeInterval) + writeInterval
 		}
-		rec.setCauses(node, status.Causes)
-		addProblemsOfCauses(status)
-		rec.add(node, now, status)
 		rec.addFindings(now, status)
 	}
 }
 
-func (rec *recording) setCauses(node string, causes []diagnosis.Cause) {
-	rec.mu.Lock()
-	defer rec.mu.Unlock()
-	rec.causes[node] = slices.DeleteFunc(slices.Clone(causes), func(cause diagnosis.Cause) bool { return rec.isKnown(cause.ID) })
-}
-
-func (rec *recording) latestCauses(node string) []diagnosis.Cause {
-	rec.mu.Lock()
-	defer rec.mu.Unlock()
-	return slices.Clone(rec.causes[node])
-}
-
-// add evaluates an answer and keeps the result.
-func (rec *recording) add(node string, now time.Duration, status *diagnosis.Status) {
-	s := sample{time: now, isClear: true}
+// add evaluates an answer and keeps the result. It reports whether the answer has changed the verdict.
+func (rec *recording) add(node string, now time.Duration, status *diagnosis.Status) (isNews bool) {
+	expect := rec.fault.Expect
+	s := sample{time: now, namesFault: expect.IsFirstOf(status.Causes), isClear: true}
 	for _, cause := range status.Causes {
-		if !rec.fault.allows(cause) && !rec.isKnown(cause.ID) {
+		if !expect.Allows(cause) && !rec.isKnown(cause.ID) {
 			s.falseCauses = append(s.falseCauses, cause.ID)
 		}
-	}
-	// Without a cause, the first unexplained problem is what a user sees first.
-	switch {
-	case len(status.Causes) > 0:
-		s.namesFault = rec.fault.isNamedBy(status.Causes[0].Group)
-	case len(status.Unexplained) > 0:
-		s.namesFault = rec.fault.isNamedBy(status.Unexplained[0])
 	}
 	for _, id := range complaintIDs(status) {
 		// The result of a smoke test stays until the next test.
@@ -196,6 +195,7 @@ func (rec *recording) add(node string, now time.Duration, status *diagnosis.Stat
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	rec.samples[node] = append(rec.samples[node], s)
+	return rec.isHeld && rec.judge.Add(status)
 }
 
 // hasSmokeProblem reports whether a smoke test has failed or was not possible.
@@ -239,22 +239,4 @@ func (rec *recording) isClear(healed time.Duration, agents int) bool {
 		}
 	}
 	return true
-}
-
-// writeTruth describes the fault for agent/diagnosis/evaluate.
-func (rec *recording) writeTruth() error {
-	truth, err := json.MarshalIndent(map[string]any{
-		"name":                 rec.fault.Name,
-		"injected":             rec.fault.Injected,
-		"cause":                rec.fault.Cause,
-		"reason":               rec.fault.Reason,
-		"id":                   rec.fault.ID,
-		"node":                 rec.fault.Node,
-		"began":                rec.began.UTC(),
-		"healed_after_seconds": rec.healed.Seconds(),
-	}, "", "  ")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(rec.dir, "truth.json"), truth, 0o644)
 }

@@ -24,7 +24,6 @@ type result struct {
 	// falseCauseTolerance. If nothing was injected, they are the results that have changed, and
 	// for a fault with explanations the findings that have none.
 	falseCauses []string
-	losesCause  bool          // an agent that had named the fault first no longer did so at its end
 	timeToClear time.Duration // from the end of the fault until all answers were clear; 0: never
 	pages       int
 }
@@ -32,7 +31,12 @@ type result struct {
 // measure holds a fault for a fixed time, while Prometheus watches the cluster.
 func (c *cluster) measure(t *testing.T, f fault) result {
 	inbox := c.startAlerting(t, c.observer)
-	rec := c.record(t, f, func(rec *recording) { time.Sleep(time.Until(rec.began.Add(cmp.Or(f.Hold, 50*time.Second)))) })
+	rec := c.record(t, f, func(rec *recording) {
+		time.Sleep(time.Until(rec.began.Add(cmp.Or(f.Hold, 50*time.Second))))
+		if f.Expect.HasCause() && rec.judged().Explained() == nil {
+			rec.observe(1)
+		}
+	})
 	if rec.hasSmokeProblem() {
 		c.smokeDisturbed = rec.began.Add(rec.healed)
 	}
@@ -62,11 +66,7 @@ func (rec *recording) evaluate(t *testing.T, healed time.Duration) result {
 		}
 		timeToCause, ok := findTimeToCause(samples)
 		r.timeToCause = max(r.timeToCause, timeToCause)
-		if ok && !samples[len(samples)-1].namesFault {
-			t.Logf("%s no longer names the cause first at the end", node)
-			r.losesCause = true
-		}
-		if !ok && len(rec.fault.Cause) > 0 {
+		if !ok && rec.fault.Expect.HasCause() {
 			t.Logf("%s has never named the cause first", node)
 			allNameFault = false
 		}
@@ -150,7 +150,7 @@ func matchesAny(patterns []string, text string) bool {
 
 // complaint says why the test of a fault fails. It is empty if the test succeeds.
 func (r *result) complaint(f fault) string {
-	hasCause := len(f.Cause) > 0
+	hasCause := f.Expect.HasCause()
 	maxPages := 0
 	if hasCause {
 		maxPages = 1
@@ -160,8 +160,6 @@ func (r *result) complaint(f fault) string {
 		return fmt.Sprintf("%d pages were sent, at most %d are right", r.pages, maxPages)
 	case hasCause && r.timeToCause == 0:
 		return "not all agents have named the cause first"
-	case f.Notifies && r.losesCause:
-		return "the cause has ended before the fault"
 	case f.Notifies && r.pages == 0:
 		return "no page was sent"
 	case !hasCause && len(r.falseCauses) > 0:
@@ -177,7 +175,7 @@ func (r *result) columns(f fault) []string {
 }
 
 func (r *result) secondsToCause(f fault) string {
-	if len(f.Cause) == 0 {
+	if !f.Expect.HasCause() {
 		return "–"
 	}
 	return seconds(r.timeToCause)

@@ -12,15 +12,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors"
 )
 
-// queryStatus is queryAnswer for callers that need the problems of each cause.
-func (c *cluster) queryStatus(ctx context.Context, node string) (text string, status *diagnosis.Status, err error) {
-	text, status, err = c.queryAnswer(ctx, node)
-	if err == nil {
-		addProblemsOfCauses(status)
-	}
-	return text, status, err
-}
-
 // addProblemsOfCauses repeats the diagnosis, because a response does not say which problems belong to a cause.
 func addProblemsOfCauses(status *diagnosis.Status) {
 	diagnosis.New(collectors.Faults()).Diagnose(status)

@@ -3,27 +3,39 @@ package kubeadm
 import (
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/advice"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/test/machine"
 )
 
-// MaxSteps is after how many of the printed steps a fault has to be gone.
-const MaxSteps = 3
+// maxSteps is after how many of the printed steps a fault has to be gone.
+const maxSteps = 3
+
+// commandTimeout is when a printed command blocks. Deleting a pod that hangs takes its grace period of 30 s.
+const commandTimeout = 75 * time.Second
+
+var errBlocks = errors.New("the command blocks")
 
 // knownWords are the Operator.Words that every operator knows: where the agents are installed.
 var knownWords = []string{"NAMESPACE", "kube-system"}
 
 // Operator does what the status advises. What the commands leave open is in its fields.
 type Operator struct {
+	// Repair is done at the first step that undoes or fixes something, before its command. No further step is needed
+	// then. It may be nil.
+	Repair func() error `yaml:"-"`
 	// ByHand are the parts of steps that are no printed command.
-	ByHand []Action
+	ByHand []Action `yaml:"-"`
 	// Words are what the operator inserts into printed commands: "ID", "the command that finds it".
 	Words []string
-	// Failures are the commands that may end with another code than 0.
+	// Failures are the commands that may end with another code than 0. No command may block.
 	Failures []Failure
 	// Skips are parts of the texts of steps that do not apply.
 	Skips []string
@@ -58,9 +70,15 @@ var functionDefinition = regexp.MustCompile(`^\w+\(\) \{.*?"\$@"; \}; `)
 // FollowAdvice does the first steps, and logs what it types.
 func (c *Cluster) FollowAdvice(ctx context.Context, steps []advice.Step, o Operator, logf func(format string, args ...any)) error {
 	functions := make(shell)
-	for _, step := range steps[:min(MaxSteps, len(steps))] {
+	for _, step := range steps[:min(maxSteps, len(steps))] {
 		if slices.ContainsFunc(o.Skips, func(part string) bool { return strings.Contains(step.Text, part) }) {
 			continue
+		}
+		isRepair := step.Action == fault.Undo || step.Action == fault.Fix
+		if isRepair && o.Repair != nil {
+			logf("repaired by hand: %s", step.Text)
+			o.ByHand = nil
+			return errors.Join(o.Repair(), c.doStep(ctx, step, o, functions, logf))
 		}
 		if err := c.doStep(ctx, step, o, functions, logf); err != nil {
 			return err
@@ -77,10 +95,11 @@ func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shel
 			continue
 		}
 		command := strings.NewReplacer(slices.Concat(o.Words, knownWords)...).Replace(step.Command)
-		output, err := node.Type(ctx, shell[node.Name]+command)
+		output, err := typeWithin(ctx, node.Type, shell[node.Name]+command, commandTimeout)
 		shell[node.Name] += functionDefinition.FindString(command)
 		logf("%s# %s\n%s", node.Name, command, output)
-		if err != nil && !o.expectsFailure(command, output) {
+		isExpected := !errors.Is(err, errBlocks) && o.expectsFailure(command, output)
+		if err != nil && !isExpected {
 			errs = append(errs, err)
 		}
 	}
@@ -91,6 +110,16 @@ func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shel
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// typeWithin ends a command after a limit, and returns errBlocks then.
+func typeWithin(ctx context.Context, typeIn func(context.Context, string) (string, error), command string, limit time.Duration) (string, error) {
+	began := time.Now()
+	output, err := typeIn(ctx, fmt.Sprintf("timeout --kill-after=5 %g bash -c %s", limit.Seconds(), text.ShellQuote(command)))
+	if err != nil && time.Since(began) >= limit { // the exit code may be that of a timeout within the command
+		return output, fmt.Errorf("%w for more than %s: %w", errBlocks, limit, err)
+	}
+	return output, err
 }
 
 // applies reports whether a step has no condition, or one that is true on a node.

@@ -26,9 +26,10 @@ import (
 
 // truth is what was injected.
 type truth struct {
-	Cause  []string `json:"cause"`  // patterns of NODE|CHECK|SUBJECT that name it
-	Reason string   `json:"reason"` // a part of the reason of those problems; may be empty
-	Healed float64  `json:"healed_after_seconds"`
+	ID     string  `json:"id"`   // a pattern for the ID of its cause
+	Node   string  `json:"node"` // the only node of the cause, or one in its text; may be empty
+	Says   string  `json:"says"` // a pattern for its text and details; may be empty
+	Healed float64 `json:"healed_after_seconds"`
 }
 
 func main() {
@@ -113,13 +114,11 @@ func judge(truthFile, dir string) (r result, err error) {
 	return r, nil
 }
 
-// named tells whether one of the group's problems names what was injected.
+// named reports whether a group names what was injected.
 func (t *truth) named(g diagnosis.Group) bool {
-	return slices.ContainsFunc(g.Problems(), func(p diagnosis.Problem) bool {
-		return strings.Contains(p.Reason, t.Reason) && slices.ContainsFunc(t.Cause, func(pattern string) bool {
-			return regexp.MustCompile(pattern).MatchString(p.Node + "|" + p.Check + "|" + p.Subject)
-		})
-	})
+	isPlaced := slices.Equal(g.Nodes, []string{t.Node}) || strings.Contains(g.Text, t.Node)
+	isInForm := regexp.MustCompile(t.Says).MatchString(g.Text + ": " + g.Details)
+	return t.ID != "" && regexp.MustCompile(t.ID).MatchString(g.ID) && isPlaced && isInForm
 }
 
 func after(seconds int) string {

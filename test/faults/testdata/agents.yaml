@@ -1,31 +1,43 @@
-# The faults of the agents themselves. The type fault explains the fields.
+# The faults of the agents themselves. The types fault and judge.Expectation explain the fields.
 # If an earlier fault has restarted an agent, the kubelet waits before it starts the same pod again. A new pod starts at once.
 
 - name: agent-killed
   injected: the agent of node-1 is killed, and the kubelet starts it again
   prepare: {cp-1: delete_agent_pod node-1, node-1: await_probes}
   inject: {node-1: pkill -KILL -x grapevine}
+  expect: {cause: none}
 
 - name: agent-hangs
   injected: SIGSTOP to the agent of node-1
-  id: ^agent
-  cause: ['^node-1\|silent']
   inject: {node-1: pkill -STOP -x grapevine}
+  expect:
+    cause: ^agent$
+    node: node-1
+    reason: no Grapevine agent
+    errors: none
+    step: {does: [look, restart], has: grapevine}
 
 - name: agent-storage-lost
   injected: the agent of node-2 loses all that it has stored, is killed, and gets a new pod
   inject:
     node-2: rm -r /var/lib/grapevine/* || true; pkill -KILL -x grapevine # the agent may write a file meanwhile
     cp-1: delete_agent_pod node-2
+  expect: {cause: none}
 
 - name: agents-restarted
   injected: all agents are replaced, one after the other
   inject: {cp-1: restart_agents}
+  expect: {cause: none}
 
 - name: agents-alone
   injected: all agents are killed and start again while no etcd member runs
-  cause: ['\|etcd\|']
   inject:
     cp-1 cp-2 cp-3: stop_static_pod etcd
     cp-1 cp-2 cp-3 node-1 node-2 node-3: pkill -KILL -x grapevine
-  after: {whether etcd.yaml exists: {cp-1 cp-2 cp-3: start_etcd}}
+  heal: {cp-1 cp-2 cp-3: start_etcd}
+  expect:
+    cause: ^(lost-quorum|etcd)$
+    reason: connection refused|does not run|is stopped|is down|lost its quorum
+    errors: none
+    changes: [etcd\.yaml]
+    step: {does: [undo], has: cp-1.*cp-2.*cp-3}

@@ -52,7 +52,7 @@ expire_certificate() {
 }
 
 # edit_corefile WORD REPLACEMENT changes the configuration of cluster DNS.
-edit_corefile() { edit_configmap kube-system coredns "s/$1 /$2 /"; }
+edit_corefile() { edit_configmap kube-system coredns "s,$1 ,$2 ,"; }
 
 restart_dns() {
 	kubectl -n kube-system rollout restart deployment coredns

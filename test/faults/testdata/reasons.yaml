@@ -1,4 +1,5 @@
-# The faults of make test-reasons. The type fault explains the fields. No script is typed on node-2, whose screen is read.
+# The faults of make test-reasons. The types fault and judge.Expectation explain the fields.
+# No script is typed on node-2, whose screen is read.
 # Those that restart the API server come last, since the cluster recovers slowly from them.
 
 - name: kubelet-config-wrong-type
@@ -8,11 +9,14 @@
       echo 'maxPods: many' >>/var/lib/kubelet/config.yaml
       systemctl restart kubelet
   heal: {node-1: sed -i /^maxPods/d /var/lib/kubelet/config.yaml && systemctl restart kubelet}
-  id: ^kubelet( |$)
-  node: node-1
-  screen: cannot unmarshal string into Go struct field
-  changed: /var/lib/kubelet/config.yaml
-  stays: 45s
+  stays: 30s
+  expect:
+    cause: ^kubelet$
+    node: node-1
+    reason: cannot unmarshal string into Go struct field
+    errors: reason
+    changes: [kubelet/config\.yaml]
+    step: {does: [undo, fix], has: node-1.*(kubelet|error)}
 
 - name: cgroup-drivers-differ
   injected: containerd on node-3 uses the cgroup driver systemd, and the kubelet cgroupfs
@@ -26,9 +30,126 @@
       systemctl restart containerd
   heal: {node-3: cp config.toml /etc/containerd/ && systemctl restart containerd}
   deploys: true
-  id: ^(cri|pod-start)
-  node: node-3
-  screen: expected cgroupsPath to be of format
+  expect:
+    cause: ^(cri|pod-start)$
+    node: node-3
+    reason: expected cgroupsPath to be of format
+    errors: reason
+    changes: [containerd/config\.toml]
+    mayChange: SystemdCgroup|cgroup driver
+    step: {does: [undo, fix], has: node-3.*(containerd|cgroup|runtime)}
+
+- name: runc-not-executable
+  injected: runc on node-3 loses the right to be executed
+  inject: {node-3: chmod a-x /usr/sbin/runc}
+  heal: {node-3: chmod a+x /usr/sbin/runc}
+  deploys: true
+  expect:
+    cause: ^(cri|pod-start)$
+    node: node-3
+    reason: '"runc": executable file not found'
+    errors: reason
+    mayChange: runc
+    step: {does: [fix, undo], has: node-3.*(runc|error)}
+
+# The package of containerd from Docker has this file. containerd logs nothing about it.
+- name: cri-plugin-disabled
+  injected: containerd on node-3 gets a config.toml that disables its plugin for Kubernetes
+  inject:
+    node-3: |
+      cp /etc/containerd/config.toml .
+      echo 'disabled_plugins = ["cri"]' >/etc/containerd/config.toml
+      systemctl restart containerd
+  heal: {node-3: cp config.toml /etc/containerd/ && systemctl restart containerd}
+  expect:
+    cause: ^cri$
+    node: node-3
+    reason: disabled_plugins
+    errors: none
+    changes: [containerd/config\.toml]
+    step: {does: [undo], has: node-3.*(containerd|runtime)}
+
+- name: kubelet-certificate-not-approved
+  injected: the kubelet of node-1 gets serverTLSBootstrap, and nobody approves its request
+  inject:
+    node-1: |
+      echo 'serverTLSBootstrap: true' >>/var/lib/kubelet/config.yaml
+      systemctl restart kubelet
+  heal:
+    node-1: sed -i /^serverTLSBootstrap/d /var/lib/kubelet/config.yaml && systemctl restart kubelet
+    cp-1: kubectl delete csr --field-selector=spec.signerName=kubernetes.io/kubelet-serving
+  expect:
+    cause: ^kubelet-access$
+    node: node-1
+    reason: no serving certificate available
+    errors: reason
+    mayChange: kubelet/config\.yaml
+    step: {does: [look, fix], has: kubectl get csr}
+
+- name: host-name-changed
+  injected: node-3 gets another host name, and its kubelet is restarted
+  inject: {node-3: hostname worker-3 && systemctl restart kubelet}
+  heal: {node-3: hostname node-3 && systemctl restart kubelet}
+  expect:
+    cause: ^(lease|kubelet)$
+    node: node-3
+    reason: worker-3
+    errors: worker-3|system:node:node-3
+    changes: ['(?i)host ?name']
+    step: {does: [undo], has: node-3}
+
+- name: eviction-threshold-too-high
+  injected: the kubelet of node-3 evicts pods unless 99 % of its disk are free
+  inject:
+    node-3: |
+      cp /var/lib/kubelet/config.yaml .
+      sed 's/nodefs.available: 3%/nodefs.available: 99%/' config.yaml >/var/lib/kubelet/config.yaml
+      systemctl restart kubelet
+  heal:
+    - node-3: cp config.yaml /var/lib/kubelet/ && systemctl restart kubelet
+    - cp-1: kubectl wait node/node-3 --for=condition=DiskPressure=false --timeout=2m
+    - node-3: import_images
+    - cp-1: kubectl delete pods --all-namespaces --field-selector=status.phase=Failed; kubectl rollout status daemonset workload
+  expect:
+    cause: ^(lease|full-disk)\b
+    node: node-3
+    reason: 99\s?%
+    errors: '[Ee]viction manager'
+    changes: [kubelet/config\.yaml]
+    step: {does: [undo, fix], has: node-3.*(kubelet|threshold|evictionHard)}
+
+- name: registry-refuses
+  injected: a registry from which no pod runs refuses the connections of two workers
+  inject: {cp-1: pull_on node-1; pull_on node-3}
+  heal: {cp-1: delete_pulling_pods}
+  expect:
+    cause: ^registry cp-1\.example\.internal
+    reason: connection refused
+    errors: reason
+    step: {does: [look, fix], has: registry}
+
+- name: runtime-proxy-dead
+  injected: containerd on node-1 gets an HTTP proxy that does not run
+  inject:
+    node-1: |
+      printf '[Service]\nEnvironment=HTTPS_PROXY=http://10.77.0.254:3128\n' >/etc/systemd/system/containerd.service.d/proxy.conf
+      systemctl daemon-reload
+      systemctl restart containerd
+    cp-1: pull_on node-1
+  heal:
+    cp-1: delete_pulling_pods
+    node-1: |
+      rm /etc/systemd/system/containerd.service.d/proxy.conf
+      systemctl daemon-reload
+      systemctl restart containerd
+  expect:
+    cause: ^registry
+    node: node-1
+    reason: proxy.{0,200}connection refused
+    errors: proxyconnect
+    mayChange: proxy\.conf
+    never: does not deliver images
+    step: {does: [undo, fix], has: proxy|containerd}
 
 - name: sandbox-image-removed
   injected: the sandbox image is removed from node-1, which reaches no registry
@@ -39,20 +160,90 @@
       crictl rmi $image
   heal: {node-1: ctr -n k8s.io images import sandbox.tar}
   deploys: true
-  id: ^(cri|pod-start)
-  node: node-1
-  screen: failed to get sandbox image
+  expect:
+    cause: ^(cri|pod-start)$
+    node: node-1
+    reason: failed to get sandbox image
+    errors: sandbox image|/pause
+    step: {does: [fix], has: pull}
 
 - name: cni-program-missing
   injected: the CNI program flannel is removed from node-3
   inject: {node-3: mv /opt/cni/bin/flannel .}
   heal: {node-3: mv flannel /opt/cni/bin/}
   deploys: true
-  id: ^pod-start
-  node: node-3
-  screen: failed to find plugin "flannel"
+  expect:
+    cause: ^pod-start$
+    node: node-3
+    reason: failed to find plugin "flannel"
+    errors: reason
+    mayChange: cni.*flannel
+    step: {does: [undo, fix, restart], has: flannel|CNI plugin|error}
 
 # The rules of flannel accept its packets in the chain FORWARD of iptables, so the policy of that chain does no harm.
+- name: cni-wrong-subnet
+  injected: the network plugin on node-3 gets a subnet that its bridge does not have, in a file that sorts first
+  inject:
+    node-3: |
+      cat >/etc/cni/net.d/00-old.conflist <<END
+      {"cniVersion": "1.0.0", "name": "old", "plugins": [
+        {"type": "bridge", "bridge": "cni0", "isGateway": true, "ipam": {"type": "host-local", "subnet": "10.99.0.0/24"}}]}
+      END
+  heal: {node-3: rm -rf /etc/cni/net.d/00-old.conflist /var/lib/cni/networks/old}
+  deploys: true
+  expect:
+    cause: ^pod-start$
+    node: node-3
+    reason: already has an IP address different
+    errors: reason
+    changes: [00-old\.conflist]
+    step: {does: [undo, fix], has: node-3}
+
+- name: flannel-subnet-file-lost
+  injected: the file in which flannel has the subnet of node-3 is removed
+  inject: {node-3: mv /run/flannel/subnet.env .}
+  heal: {node-3: cp subnet.env /run/flannel/}
+  deploys: true
+  expect:
+    cause: ^pod-start$
+    node: node-3
+    reason: 'subnet\.env: no such file'
+    errors: reason
+    mayChange: subnet\.env
+    step: {does: [restart, fix], has: 'delete (the )?pod'}
+
+- name: flannel-wrong-network
+  injected: flannel gets a network that does not contain the pod ranges of the nodes, and its pod on node-1 is replaced
+  inject:
+    cp-1: |
+      edit_configmap kube-flannel kube-flannel-cfg s,10.244.0.0/16,10.42.0.0/16,
+      replace_pods kube-flannel app=flannel node-1
+  heal:
+    cp-1: |
+      edit_configmap kube-flannel kube-flannel-cfg s,10.42.0.0/16,10.244.0.0/16,
+      replace_pods kube-flannel app=flannel node-1
+      kubectl -n kube-flannel rollout status daemonset kube-flannel-ds
+  expect:
+    cause: ^pods kube-flannel/|^overlay$
+    node: node-1
+    reason: doesn't contain
+    errors: reason
+    changes: [net-conf\.json|kube-flannel-cfg]
+    step: {does: [undo, fix], has: ConfigMap|net-conf|error}
+
+- name: bridge-bypasses-services
+  injected: bridge-nf-call-iptables is switched off on node-1
+  inject: {node-1: sysctl -w net.bridge.bridge-nf-call-iptables=0}
+  heal: {node-1: sysctl -w net.bridge.bridge-nf-call-iptables=1}
+  expect:
+    cause: ^system forwarding$
+    node: node-1
+    critical: true
+    reason: bridge-nf-call-iptables
+    errors: none
+    mayChange: bridge-nf-call-iptables
+    step: {does: [fix, undo], has: sysctl -w net\.bridge\.bridge-nf-call-iptables=1}
+
 - name: forward-policy-drop
   injected: a new nftables table on node-1 has a forward chain with the policy drop
   inject:
@@ -61,9 +252,12 @@
       nft add chain inet firewall forward '{ type filter hook forward priority 0; policy drop; }'
   heal: {node-1: nft delete table inet firewall}
   deploys: true
-  id: ^overlay
-  node: node-1
-  screen: policy of chain forward .{0,40}drop
+  expect:
+    cause: ^overlay$
+    node: node-1
+    reason: policy of chain forward .{0,40}drop
+    errors: none
+    step: {does: [fix, look], has: firewall}
 
 - name: apiservice-without-backend
   injected: an APIService has no backend, and a namespace hangs in Terminating
@@ -83,55 +277,137 @@
         versionPriority: 100
       END
       kubectl delete namespace old-team --wait=false
-  heal: {cp-1: kubectl delete apiservice v1beta1.metrics.k8s.io}
-  id: ^aggregated-api
-  screen: ServiceNotFound|service/metrics-server in "kube-system" is not present
+  heal: {cp-1: kubectl delete apiservice v1beta1.metrics.k8s.io --ignore-not-found}
+  expect:
+    cause: ^aggregated-api
+    reason: ServiceNotFound|service/metrics-server in "kube-system" is not present
+    errors: none
+    step: {does: [fix], has: metrics\.k8s\.io}
 
 - name: kube-proxy-forbidden
   injected: the role binding of kube-proxy is deleted, and its pods are replaced
   inject:
     cp-1: |
       kubectl delete clusterrolebinding kubeadm:node-proxier
-      kubectl -n kube-system delete pods --selector=k8s-app=kube-proxy
+      replace_pods kube-system k8s-app=kube-proxy
   heal:
     cp-1: |
       kubectl create clusterrolebinding kubeadm:node-proxier --clusterrole=system:node-proxier --serviceaccount=kube-system:kube-proxy
-      kubectl -n kube-system delete pods --selector=k8s-app=kube-proxy
+      replace_pods kube-system k8s-app=kube-proxy
       kubectl -n kube-system rollout status daemonset kube-proxy
   deploys: true
-  id: ^service
-  screen: cannot (list|get|watch) resource
+  expect:
+    cause: ^service$
+    reason: cannot (list|get|watch) resource
+    errors: reason
+    step: {does: [fix, look], has: role|error}
+
+- name: kube-proxy-wrong-server
+  injected: the ConfigMap of kube-proxy names an API server that does not exist, and its pods are replaced
+  inject:
+    cp-1: |
+      edit_configmap kube-system kube-proxy s,//10.77.0.1:,//10.77.0.99:,
+      replace_pods kube-system k8s-app=kube-proxy
+  heal:
+    cp-1: |
+      edit_configmap kube-system kube-proxy s,//10.77.0.99:,//10.77.0.1:,
+      replace_pods kube-system k8s-app=kube-proxy
+      kubectl -n kube-system rollout status daemonset kube-proxy
+  expect:
+    cause: ^service$
+    reason: '10\.77\.0\.99:6443: (connect: no route to host|i/o timeout)'
+    errors: 10\.77\.0\.99
+    changes: [kubeconfig\.conf|ConfigMap.*kube-proxy]
+    step: {does: [undo, fix], has: ConfigMap|kubeconfig|error}
+
+# The annotation makes the controller try again at once.
+- name: kube-proxy-refused-by-policy
+  injected: kube-system gets the Pod Security level baseline, and the kube-proxy of node-1 is deleted
+  inject:
+    cp-1: |
+      kubectl label namespace kube-system pod-security.kubernetes.io/enforce=baseline
+      replace_pods kube-system k8s-app=kube-proxy node-1
+  heal:
+    cp-1: |
+      kubectl label namespace kube-system pod-security.kubernetes.io/enforce-
+      kubectl -n kube-system annotate --overwrite daemonset kube-proxy repaired=$(date +%s)
+      kubectl -n kube-system rollout status daemonset kube-proxy
+  expect:
+    cause: ^creation kube-system/kube-proxy$
+    critical: true
+    reason: violates PodSecurity "baseline
+    errors: reason
+    step: {does: [fix], has: policy|error}
+
+- name: dns-over-quota
+  injected: kube-system gets a quota of five pods, and the DNS pods are deleted
+  inject:
+    cp-1: |
+      kubectl -n kube-system create quota team-default --hard=pods=5
+      kubectl -n kube-system wait quota/team-default --for=jsonpath='{.status.used.pods}'
+      delete_dns_pods
+  heal: {cp-1: kubectl -n kube-system delete quota team-default; restart_dns}
+  expect:
+    cause: ^creation kube-system/coredns$
+    critical: true
+    reason: 'exceeded quota: team-default'
+    errors: reason
+    step: {does: [fix], has: quota|error}
+
+- name: coredns-loop
+  injected: the Corefile makes CoreDNS forward queries to itself, and its pods are replaced
+  inject: {cp-1: edit_corefile /etc/resolv.conf 127.0.0.1; delete_dns_pods}
+  heal: {cp-1: edit_corefile 127.0.0.1 /etc/resolv.conf; delete_dns_pods}
+  expect:
+    cause: ^pods kube-system/coredns|^dns$
+    reason: Loop .{0,60}detected
+    errors: reason
+    changes: [Corefile|ConfigMap.*coredns]
+    step: {does: [undo, fix], has: Corefile|ConfigMap|error}
 
 - name: dns-wrong-selector
   injected: the Service of cluster DNS has a wrong selector
   inject: {cp-1: kubectl -n kube-system set selector service kube-dns k8s-app=coredns}
   heal: {cp-1: kubectl -n kube-system set selector service kube-dns k8s-app=kube-dns}
-  id: ^dns
-  screen: selector.{0,60}no pod|selects no pod
+  expect:
+    cause: ^dns$
+    reason: selector.{0,60}no pod|selects no pod
+    errors: none
+    step: {does: [fix], has: set selector}
 
 - name: dns-port-blocked
   injected: the firewall of node-3 drops forwarded packets to port 53
   inject: {node-3: for protocol in udp tcp; do iptables --insert FORWARD -p $protocol --dport 53 -j DROP; done}
   heal: {node-3: for protocol in udp tcp; do iptables --delete FORWARD -p $protocol --dport 53 -j DROP; done}
-  id: ^dns
-  node: node-3
-  screen: chain FORWARD
+  expect:
+    cause: ^dns$
+    node: node-3
+    reason: chain FORWARD
+    errors: none
+    step: {does: [fix, look], has: firewall}
 
 - name: workers-tainted
   injected: all workers get a taint
   inject: {cp-1: kubectl taint nodes node-1 node-2 node-3 maintenance=true:NoSchedule}
-  heal: {cp-1: kubectl taint nodes node-1 node-2 node-3 maintenance-}
+  heal: {cp-1: kubectl taint nodes node-1 node-2 node-3 maintenance- || true} # step 1 may have removed it
   deploys: true
-  id: ^scheduling
-  screen: untolerated taint
+  expect:
+    cause: ^scheduling$
+    reason: untolerated taint
+    errors: none
+    mayChange: taint
+    step: {does: [undo, fix], has: taint}
 
 - name: kubelet-port-blocked
   injected: the firewall of node-1 drops packets from other nodes to port 10250
   inject: {node-1: iptables --insert INPUT -i eth0 -p tcp --dport 10250 -j DROP}
   heal: {node-1: iptables --delete INPUT -i eth0 -p tcp --dport 10250 -j DROP}
-  id: ^kubelet-access
-  node: node-1
-  screen: 10250.{0,60}no answer
+  expect:
+    cause: ^kubelet-access$
+    node: node-1
+    reason: 10250.{0,60}no answer|chain INPUT
+    errors: none
+    step: {does: [look, fix], has: firewall}
 
 - name: webhook-wrong-ca
   injected: a webhook has to accept each new pod, and its configuration has the wrong CA
@@ -153,8 +429,11 @@
       while kubectl run trial --image=none --dry-run=server; do sleep 1; done
   heal: {cp-1: kubectl delete validatingwebhookconfiguration policy && systemctl stop webhook}
   deploys: true
-  id: ^admission
-  screen: certificate signed by unknown authority
+  expect:
+    cause: ^admission policy
+    reason: certificate signed by unknown authority
+    errors: reason
+    step: {does: [fix], has: caBundle|error}
 
 - name: old-manifest-left
   injected: a copy of the scheduler's manifest with an older image is left in the directory of static pods
@@ -163,9 +442,14 @@
       cd /etc/kubernetes/manifests
       sed -E 's/(image: .*):v.*/\1:v1.20.0/' kube-scheduler.yaml >kube-scheduler.yaml.bak
   heal: {cp-1: rm /etc/kubernetes/manifests/kube-scheduler.yaml.bak && systemctl restart kubelet}
-  id: ^pods kube-system/kube-scheduler
-  node: cp-1
-  screen: kube-scheduler\.yaml\.bak
+  expect:
+    cause: ^pods kube-system/kube-scheduler|^scheduler$
+    node: cp-1
+    reason: kube-scheduler\.yaml\.bak
+    errors: kube-scheduler:v1\.20\.0
+    changes: [kube-scheduler\.yaml\.bak]
+    mayChange: v1\.20\.0
+    step: {does: [undo], has: cp-1.*(\.bak|manifest|change)}
 
 - name: containerd-config-broken
   injected: a quotation mark is missing in the config.toml of containerd on node-3
@@ -175,17 +459,25 @@
       echo '    snapshotter = "overlayfs' >>/etc/containerd/config.toml
       systemctl restart containerd || true
   heal: {node-3: cp config.toml /etc/containerd/ && systemctl restart containerd}
-  id: ^cri
-  node: node-3
-  screen: failed to load TOML
+  expect:
+    cause: ^cri$
+    node: node-3
+    reason: failed to load TOML
+    errors: reason
+    changes: [containerd/config\.toml]
+    step: {does: [undo, fix], has: node-3.*(containerd|runtime|error)}
 
 - name: kubelet-ca-missing
   injected: the CA certificate is removed from node-1, and its kubelet is restarted
   inject: {node-1: mv /etc/kubernetes/pki/ca.crt . && systemctl restart kubelet}
   heal: {node-1: mv ca.crt /etc/kubernetes/pki/ && systemctl restart kubelet}
-  id: ^kubelet( |$)
-  node: node-1
-  screen: 'ca\.crt: no such file'
+  expect:
+    cause: ^kubelet$
+    node: node-1
+    reason: 'ca\.crt: no such file'
+    errors: reason
+    changes: [pki/ca\.crt]
+    step: {does: [undo, fix], has: node-1.*(kubelet|error)}
 
 - name: cni-config-broken
   injected: the configuration of the network plugin on node-3 is cut off, in a file that sorts first
@@ -194,10 +486,13 @@
       echo '{"cniVersion": "1.0.0", "name": "multus", "plugins": [' >/etc/cni/net.d/00-multus.conflist
   heal: {node-3: rm /etc/cni/net.d/00-multus.conflist}
   deploys: true
-  id: ^overlay
-  node: node-3
-  screen: unexpected end of JSON input
-  changed: 00-multus.conflist
+  expect:
+    cause: ^overlay$
+    node: node-3
+    reason: unexpected end of JSON input
+    errors: reason
+    changes: [00-multus\.conflist]
+    step: {does: [undo, fix], has: node-3}
 
 - name: pod-addresses-leaked
   injected: all pod addresses of node-1 are reserved for pods that no longer exist
@@ -208,9 +503,12 @@
       for i in $(seq 2 254); do [ -e $network.$i ] || echo leaked >$network.$i; done
   heal: {node-1: grep -rl leaked /var/lib/cni/networks | xargs rm}
   deploys: true
-  id: ^pod-start
-  node: node-1
-  screen: no IP addresses available
+  expect:
+    cause: ^pod-start$
+    node: node-1
+    reason: no IP addresses available
+    errors: reason
+    step: {does: [look, fix], has: /var/lib/cni/networks}
 
 - name: vxlan-port-blocked
   injected: a new nftables table on node-3 drops the packets of the VXLAN overlay
@@ -220,22 +518,36 @@
       nft add chain inet hardening inbound '{ type filter hook input priority 0; }'
       nft add rule inet hardening inbound udp dport '{ 4789, 8472 }' drop
   heal: {node-3: nft delete table inet hardening}
-  id: ^overlay
-  node: node-3
-  screen: chain inbound|table (inet )?hardening
+  expect:
+    cause: ^overlay$
+    node: node-3
+    reason: chain inbound|table (inet )?hardening
+    errors: none
+    step: {does: [fix, look], has: firewall}
 
+# CoreDNS does not log why its watch fails.
 - name: coredns-forbidden
   injected: the role binding of CoreDNS is deleted, and its pods are replaced
+  prepare: # changes that have nothing to do with it
+    - node-3: sysctl -w net.ipv4.ip_forward=0
+    - cp-1: echo KUBELET_EXTRA_ARGS= | install -D /dev/stdin /etc/default/kubelet
+    - wait: 15s
+    - node-3: sysctl -w net.ipv4.ip_forward=1
+    - wait: 10s
   inject:
     cp-1: |
       kubectl delete clusterrolebinding system:coredns
-      kubectl -n kube-system delete pods --selector=k8s-app=kube-dns
+      replace_pods kube-system k8s-app=kube-dns
   heal:
     cp-1: |
       kubectl create clusterrolebinding system:coredns --clusterrole=system:coredns --serviceaccount=kube-system:coredns
-      kubectl -n kube-system delete pods --selector=k8s-app=kube-dns
-  id: ^dns|^pods kube-system/coredns
-  screen: Failed to watch # CoreDNS does not log the refusal
+      replace_pods kube-system k8s-app=kube-dns
+  expect:
+    cause: ^dns$|^pods kube-system/coredns
+    reason: not ready|may not (list|watch)
+    errors: Failed to watch|waiting for Kubernetes API|Plugins not ready|Still waiting
+    never: operation not permitted
+    step: {does: [fix, look], has: role|logs|error}
 
 # It comes before the faults of the scheduler, which exits in a flood: after their restarts, that would be critical for minutes.
 - name: apiserver-flooded
@@ -256,8 +568,11 @@
       systemctl stop inventory
       kubectl delete serviceaccount,rolebinding inventory
       kubectl delete --raw '/api/v1/namespaces/default/configmaps?labelSelector=app=inventory' >/dev/null
-  id: ^flood
-  screen: default[:/]inventory
+  expect:
+    cause: ^flood
+    reason: default[:/]inventory
+    errors: none
+    step: {does: [fix], has: 'default[:/]inventory'}
 
 - name: scheduler-wrong-server
   injected: the kubeconfig of the scheduler gets a wrong port, and the scheduler is restarted
@@ -271,9 +586,13 @@
       cp scheduler.conf /etc/kubernetes/
       crictl rmp --force $(crictl pods -q --name '^kube-scheduler')
       systemctl restart kubelet
-  id: ^scheduler
-  node: cp-1
-  screen: '6444: connect: connection refused'
+  expect:
+    cause: ^scheduler$
+    node: cp-1
+    reason: 6444.{0,60}connection refused
+    errors: :6444
+    changes: [scheduler\.conf]
+    step: {does: [undo, fix], has: cp-1.*scheduler}
 
 - name: controller-manager-wrong-range
   injected: the manifest of the controller manager gets a pod range that does not contain those of the nodes
@@ -282,23 +601,31 @@
       cp /etc/kubernetes/manifests/kube-controller-manager.yaml .
       sed 's/cluster-cidr=10.244/cluster-cidr=10.245/' kube-controller-manager.yaml >/etc/kubernetes/manifests/kube-controller-manager.yaml
   heal: {cp-1: cp kube-controller-manager.yaml /etc/kubernetes/manifests/}
-  id: ^controller-manager
-  node: cp-1
-  screen: out (of )?the range of cluster cidr
+  expect:
+    cause: ^controller-manager$
+    node: cp-1
+    reason: out (of )?the range of cluster cidr
+    errors: reason
+    changes: [kube-controller-manager\.yaml]
+    step: {does: [undo, fix], has: cp-1.*(controller-manager|error)}
 
 - name: kube-proxy-config-broken
   injected: the configuration of kube-proxy gets a mode that does not exist, and its pod on node-1 is replaced
   inject:
     cp-1: |
-      kubectl -n kube-system get configmap kube-proxy --output=yaml | sed 's/mode: nftables/mode: nft/' | kubectl replace --filename=-
-      kubectl -n kube-system delete pods --selector=k8s-app=kube-proxy --field-selector=spec.nodeName=node-1
+      edit_configmap kube-system kube-proxy 's/mode: nftables/mode: nft/'
+      replace_pods kube-system k8s-app=kube-proxy node-1
   heal:
     cp-1: |
-      kubectl -n kube-system get configmap kube-proxy --output=yaml | sed 's/mode: nft$/mode: nftables/' | kubectl replace --filename=-
-      kubectl -n kube-system delete pods --selector=k8s-app=kube-proxy --field-selector=spec.nodeName=node-1
-  id: ^service|^pods kube-system/kube-proxy
-  node: node-1
-  screen: 'Invalid value: \\?"nft'
+      edit_configmap kube-system kube-proxy 's/mode: nft$/mode: nftables/'
+      replace_pods kube-system k8s-app=kube-proxy node-1
+  expect:
+    cause: ^service$|^pods kube-system/kube-proxy
+    node: node-1
+    reason: 'Invalid value: \\?"nft'
+    errors: reason
+    changes: [config\.conf|ConfigMap.*kube-proxy]
+    step: {does: [undo, fix], has: ConfigMap|kube-proxy|error}
 
 - name: apiserver-unknown-flag
   injected: the manifest of the API server gets an unknown flag
@@ -310,10 +637,14 @@
     cp-1: |
       cp kube-apiserver.yaml /etc/kubernetes/manifests/
       systemctl restart kubelet
-      until kubectl get --raw=/readyz; do sleep 1; done
-  id: ^apiserver
-  node: cp-1
-  screen: 'unknown flag: --audit-log-maxages'
+      await_apiserver
+  expect:
+    cause: ^apiserver$
+    node: cp-1
+    reason: 'unknown flag: --audit-log-maxages'
+    errors: reason
+    changes: [kube-apiserver\.yaml]
+    step: {does: [undo, fix], has: cp-1.*(kube-apiserver|error)}
 
 - name: service-account-key-replaced
   injected: the key of service accounts is replaced, and the API server is restarted
@@ -329,9 +660,14 @@
       cp sa.key sa.pub /etc/kubernetes/pki/
       crictl stop $(crictl ps -q --name '^kube-(apiserver|controller-manager)$')
       systemctl restart kubelet
-      until kubectl get --raw=/readyz; do sleep 1; done
-  id: ^tokens
-  screen: invalid bearer token|pki/sa\.(key|pub)
+      await_apiserver
+  stays: 70s # until the agents have stopped excusing the restart of the API server
+  expect:
+    cause: ^tokens$
+    reason: invalid bearer token|pki/sa\.(key|pub)
+    errors: invalid bearer token
+    changes: [sa\.(key|pub)]
+    step: {does: [undo, fix], has: key}
 
 - name: etcd-key-mismatch
   injected: the key of etcd's peer certificate is replaced without the certificate, and etcd is restarted
@@ -344,11 +680,37 @@
     cp-1: |
       cp peer.key /etc/kubernetes/pki/etcd/
       systemctl restart kubelet
-      until kubectl get --raw=/readyz; do sleep 1; done
-  id: ^certificates
-  node: cp-1
-  screen: peer.crt does not match its private key
-  changed: peer.key
+      await_apiserver
+  expect:
+    cause: ^certificates$
+    node: cp-1
+    reason: peer\.crt does not match its private key
+    errors: private key does not match
+    changes: [peer\.key]
+    step: {does: [undo, fix], has: key|renew}
+
+- name: manifests-moved-away
+  injected: all certificates are renewed, and all manifests are moved away for the restart and forgotten
+  inject:
+    cp-1: |
+      kubeadm certs renew all
+      mkdir -p manifests
+      mv /etc/kubernetes/manifests/*.yaml manifests
+  heal:
+    cp-1: |
+      mv manifests/*.yaml /etc/kubernetes/manifests/
+      cp /etc/kubernetes/admin.conf .kube/config
+      crictl ps -q --name '^kube-apiserver$' | xargs -r crictl stop
+      systemctl restart kubelet
+      await_apiserver
+  expect:
+    cause: ^etcd$
+    node: cp-1
+    reason: etcd\.yaml
+    errors: none
+    changes: [etcd\.yaml]
+    mayChange: manifests/kube-|pki/etcd/
+    step: {does: [undo], has: etcd\.yaml|manifest}
 
 - name: etcd-filled-by-secrets
   injected: large Secrets are created until the database of etcd is at its quota
@@ -363,6 +725,10 @@
       etcd defrag
       etcd alarm disarm
       kubectl delete namespace releases --wait=false
-  id: ^etcd
-  node: cp-1
-  screen: largest resource is secrets
+  expect:
+    cause: ^etcd$
+    node: cp-1
+    says: database quota|NOSPACE
+    reason: largest resource is secrets
+    errors: no space|space (quota )?exceeded|NOSPACE
+    step: {does: [fix], has: compaction}

@@ -1,5 +1,5 @@
 # Faults of make test-reasons that were written, with their expectations, before the agents had seen them, and without
-# regard to what the agents know. The type fault explains the fields. Change an expectation only if it is not true.
+# regard to what the agents know. The types fault and judge.Expectation explain the fields. Change an expectation only if it is not true.
 
 - name: unseen-kubelet-reserves-too-much
   injected: the kubelet of node-1 is told to reserve 2048Gi of memory instead of 2048Mi
@@ -94,7 +94,8 @@
         --patch='[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--iface=eth1"}]'
   heal:
     cp-1: |
-      kubectl -n kube-flannel rollout undo daemonset kube-flannel-ds --to-revision=$(kubectl -n kube-flannel rollout history daemonset kube-flannel-ds | grep -o '^[0-9]\+' | head -1)
+      kubectl -n kube-flannel patch daemonset kube-flannel-ds --type=json \
+        --patch='[{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": ["--ip-masq", "--kube-subnet-mgr"]}]'
       kubectl -n kube-flannel rollout status daemonset kube-flannel-ds
   expect:
     cause: ^pods kube-flannel/|^overlay$
