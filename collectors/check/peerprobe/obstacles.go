@@ -46,5 +46,8 @@ var summaries = map[fault.Form]string{
 
 // ReportObstacle adds the finding that something on this node stops the packets of the pod network.
 func ReportObstacle(own *check.Subject, obstacle *netpath.Obstacle) {
-	own.Critical("%s: %s", summaries[obstacle.Form], obstacle.Text).Is(obstacle.Form).RulesOut(fault.HostNetwork)
+	finding := own.Critical("%s: %s", summaries[obstacle.Form], obstacle.Text).Is(obstacle.Form).RulesOut(fault.HostNetwork)
+	for blank, name := range obstacle.Names {
+		finding.Fills(blank, name)
+	}
 }

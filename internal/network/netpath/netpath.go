@@ -16,6 +16,8 @@ import (
 type Obstacle struct {
 	Form fault.Form
 	Text string // a clause: "the policy of chain FORWARD (table ip filter) drops the packets"
+	// Names has what the steps need to let the packets pass. It may be nil.
+	Names fault.Names
 }
 
 func newObstacle(form fault.Form, format string, args ...any) *Obstacle {

@@ -1,6 +1,7 @@
 package netpath
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 
@@ -45,7 +46,8 @@ func (i *Inspector) OverPodNetwork(f Flow, host netip.Addr) *Obstacle {
 	}
 	if tunnel, isVXLAN := way.link.(*netlink.Vxlan); isVXLAN {
 		if obstacle := i.FromNode(Flow{Remote: host, Protocol: UDP, Port: uint16(tunnel.Port)}); obstacle != nil {
-			return newObstacle(obstacle.Form, "%s (tunnel %s, UDP port %d)", obstacle.Text, way.name(), tunnel.Port)
+			obstacle.Text += fmt.Sprintf(" (tunnel %s, UDP port %d)", way.name(), tunnel.Port)
+			return obstacle
 		}
 	}
 	return nil

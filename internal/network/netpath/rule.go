@@ -3,10 +3,10 @@ package netpath
 import (
 	"bytes"
 	"slices"
-	"strings"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
 )
 
 // truth is whether a condition holds for a packet of which not everything is known. The truth of several conditions
@@ -26,21 +26,40 @@ func truthOf(holds bool) truth {
 	return no
 }
 
+// unless inverts a truth if the condition holds.
+func (t truth) unless(isInverted bool) truth {
+	if isInverted {
+		return yes - t
+	}
+	return t
+}
+
 // evaluate returns whether a rule matches the packet, and what it does then.
 func (w *walk) evaluate(chain string, rule *nftables.Rule) (truth, expr.Verdict) {
 	matches := yes
-	var value []byte // what the last expression has loaded; nil: not known
+	var value []byte // what the last expressions have loaded; nil: not known
 	for _, e := range rule.Exprs {
+		if matches == no {
+			break
+		}
 		loaded := value
 		value = nil
 		switch e := e.(type) {
 		case *expr.Counter, *expr.Log:
+		case *expr.Objref:
+			matches = min(matches, max(maybe, truthOf(e.Type == unix.NFT_OBJECT_COUNTER)))
+		case *expr.Notrack:
+			w.mayBeUntracked = true
 		case *expr.Meta:
-			value = w.packet.meta(e.Key, chain)
+			setsMark := e.SourceRegister && e.Key == expr.MetaKeyMARK
+			w.mayBeMarked = w.mayBeMarked || setsMark
+			value = load(loaded, e.Register, w.meta(e.Key, chain))
 		case *expr.Payload:
-			value = w.packet.header(e)
+			value = load(loaded, e.DestRegister, w.header(e))
 		case *expr.Ct:
-			value = connectionField(e.Key)
+			value = load(loaded, e.Register, w.connection(e.Key))
+		case *expr.Fib:
+			value = load(loaded, e.Register, w.routeType(e))
 		case *expr.Bitwise:
 			value = applyMask(loaded, e)
 		case *expr.Cmp:
@@ -48,15 +67,18 @@ func (w *walk) evaluate(chain string, rule *nftables.Rule) (truth, expr.Verdict)
 			if e.Op == expr.CmpOpGte { // the end of a range follows
 				value = loaded
 			}
+		case *expr.Range:
+			matches = min(matches, isBetween(loaded, e.FromData, e.ToData).unless(e.Op == expr.CmpOpNeq))
 		case *expr.Lookup:
-			if e.IsDestRegSet { // a map, which may have any verdict
-				return min(matches, maybe), expr.Verdict{Kind: expr.VerdictAccept}
+			isListed, verdict := lookUp(w.table, e.SetName, loaded)
+			matches = min(matches, isListed.unless(e.Invert))
+			if isVerdictMap := e.IsDestRegSet && e.DestRegister == unix.NFT_REG_VERDICT; isVerdictMap {
+				return matches, verdict
 			}
-			matches = min(matches, w.lookUp(loaded, e))
 		case *expr.Match:
-			matches = min(matches, w.packet.matchExtension(e, chain))
+			matches = min(matches, w.matchExtension(e, chain))
 		case *expr.Target:
-			return matches, expr.Verdict{Kind: verdictOfTarget(e.Name)}
+			return matches, expr.Verdict{Kind: w.applyTarget(e)}
 		case *expr.Reject:
 			return matches, expr.Verdict{Kind: expr.VerdictDrop}
 		case *expr.Queue:
@@ -68,6 +90,27 @@ func (w *walk) evaluate(chain string, rule *nftables.Rule) (truth, expr.Verdict)
 		}
 	}
 	return matches, expr.Verdict{Kind: expr.VerdictContinue}
+}
+
+// load returns the registers after a field was loaded. The fields of a concatenation, such as "ip saddr . udp dport",
+// follow each other, and each is padded to whole registers of 4 bytes.
+func load(loaded []byte, register uint32, field []byte) []byte {
+	offset := (int(register) - unix.NFT_REG32_00) * unix.NFT_REG32_SIZE
+	if register < unix.NFT_REG32_00 {
+		offset = (int(register) - unix.NFT_REG_1) * unix.NFT_REG_SIZE
+	}
+	padded := func(b []byte) []byte { return slices.Concat(b, make([]byte, -len(b)&(unix.NFT_REG32_SIZE-1))) }
+	switch {
+	case offset == 0:
+		return field
+	case field == nil || offset != len(padded(loaded)):
+		return nil
+	}
+	return slices.Concat(padded(loaded), padded(field))
+}
+
+func isBetween(value, first, last []byte) truth {
+	return min(compare(value, expr.CmpOpGte, first), compare(value, expr.CmpOpLte, last))
 }
 
 func applyMask(value []byte, e *expr.Bitwise) []byte {
@@ -101,21 +144,4 @@ func compare(value []byte, op expr.CmpOp, with []byte) truth {
 		return truthOf(order >= 0)
 	}
 	return maybe
-}
-
-// lookUp reads only lists of values that are written in the rule, such as { tcp, udp }. Named sets may be huge.
-func (w *walk) lookUp(value []byte, e *expr.Lookup) truth {
-	if value == nil || !strings.HasPrefix(e.SetName, "__set") {
-		return maybe
-	}
-	set, err := w.conn.GetSetByName(w.table, e.SetName)
-	if err != nil || set.Interval {
-		return maybe
-	}
-	elements, err := w.conn.GetSetElements(set)
-	if err != nil || len(elements) == 0 || len(elements[0].Key) != len(value) {
-		return maybe
-	}
-	isListed := slices.ContainsFunc(elements, func(element nftables.SetElement) bool { return bytes.Equal(element.Key, value) })
-	return truthOf(isListed != e.Invert)
 }
