@@ -107,7 +107,7 @@ func (c *checker) judgePeers(r *check.Report, subject *check.Subject, members []
 	slices.Sort(disconnected)
 	finding := subject.Warning("has members that do not reach each other: %s", strings.Join(disconnected, ", "))
 	for _, address := range unreached {
-		finding.Blames(fault.Etcd, address)
+		finding.Suspects(fault.Etcd, address)
 	}
 }
 
