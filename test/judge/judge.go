@@ -93,7 +93,9 @@ func (j *Judge) findWrongLines(s *diagnosis.Status) (wrong []string) {
 		}
 	}
 	for _, group := range s.Unexplained {
-		if !slices.Contains(j.knownIDs, group.ID) {
+		hasRestarted := group.Check == "pods" && group.Status == health.Warning // which agents report late, and for minutes
+		isLeftOver := slices.Contains(j.knownIDs, group.ID) || group.Followed != "" || hasRestarted
+		if !isLeftOver {
 			wrong = append(wrong, j.findWrongEvidence(&group)...)
 		}
 	}

@@ -72,6 +72,7 @@ func TestJudge(t *testing.T) {
 		"the same on cp-1":      {edit: func(s answer) { s.Node = "cp-1"; addError(s) }, want: "an unrelated line"},
 		"an extra difference":   {edit: func(s answer) { s.Causes[0].Hints.Differences = make([]diagnosis.DifferenceHint, 1) }, want: "an unrelated line"},
 		"below another problem": {edit: func(s answer) { s.Unexplained = []diagnosis.Group{{ID: "pods", Log: new(logLine("EOF"))}} }, want: "an unrelated line"},
+		"it is recovering":      {edit: func(s answer) { s.Unexplained = []diagnosis.Group{{Followed: "etcd", Log: new(logLine("EOF"))}} }},
 		"wrong words":           {edit: func(s answer) { s.Causes[0].Details = "it hangs" }, want: "wrong words"},
 		"only a warning":        {edit: func(s answer) { s.Causes[0].Severity = health.Warning }, want: "the cause is not critical"},
 		"step 1 restarts":       {edit: restart, want: "a wrong step 1"},
