@@ -29,11 +29,41 @@ type Container struct {
 
 // Pattern matches the files of the log. The newest is that of the last start.
 func (c Container) Pattern() string {
+	return PodLogs + "/" + c.Pods() + "/" + string(c.Program) + "/*.log"
+}
+
+// Pods matches the directories of its pods in PodLogs.
+func (c Container) Pods() string {
 	if c.Namespace != "" {
-		return "/var/log/pods/" + c.Namespace + "_*/" + string(c.Program) + "/*.log"
+		return c.Namespace + "_*"
 	}
 	firstWord, _, _ := strings.Cut(string(c.Program), "-") // the whole name twice would not fit on a terminal
-	return "/var/log/pods/kube-system_" + firstWord + "-*/" + string(c.Program) + "/*.log"
+	return "kube-system_" + firstWord + "-*"
+}
+
+// PodLogs is where the kubelet keeps the logs of pods, unless it has the setting podLogsDir.
+const PodLogs = "/var/log/pods"
+
+// Logs returns all logs of a program on this node, the most telling first.
+func (n Node) Logs(program Program) []Log {
+	log := n.Log(program)
+	switch {
+	case log == nil:
+		return nil
+	case program.IsControlPlane() && !n.Role.HasControlPlane && log == n.Log(Kubelet):
+		return nil // an agent of k3s only logs that it misses its server
+	case program == Runtime && log == Journal{Unit: docker.Service}:
+		return []Log{Journal{Unit: "cri-docker"}, log}
+	}
+	return []Log{log}
+}
+
+// Supervisor returns the log of the service that starts a program, if the program has another one. RKE2 has such a service.
+func (n Node) Supervisor(program Program) (Journal, bool) {
+	component := n.component(program)
+	_, isInJournal := component.Log.(Journal)
+	isStartedByService := component.Restart == restartService || component.Start == restartService
+	return Journal{Unit: n.Role.Service}, isStartedByService && !isInJournal
 }
 
 // How much of a log is shown: fewer lines if they are long.

@@ -16,7 +16,7 @@ const socketInPod = "volumes/kubernetes.io~empty-dir/grapevine-probe/socket"
 // that poses as the probe pod could make the node look broken. The names of the kubelet's log directories,
 // NAMESPACE_NAME_UID, tell the namespace without an API server.
 func Find(files nodefiles.Files, namespace string) *Pod {
-	for _, logs := range files.Glob("/var/log/pods/" + namespace + "_*-probe-*") {
+	for _, logs := range files.Glob(files.PodLogs() + "/" + namespace + "_*-probe-*") {
 		uid := logs[strings.LastIndex(logs, "_")+1:]
 		for _, root := range append([]string{files.KubeletDirectory()}, distro.KubeletDirectories()...) {
 			// Only the directory is resolved: the pod controls the links below it.

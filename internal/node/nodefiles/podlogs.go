@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
 // LoggedPod is a pod for whose logs the kubelet has a directory. It may have ended.
@@ -16,11 +17,14 @@ type LoggedPod struct {
 	Program   *addon.Addon // by its name alone
 }
 
+// PodLogs returns the directory in which the kubelet keeps the logs of pods.
+func (f Files) PodLogs() string { return path.Clean(cmp.Or(f.Kubelet().PodLogsDir, distro.PodLogs)) }
+
 // LoggedPods returns the pods of this node. It needs neither the API server nor the container runtime.
 func (f Files) LoggedPods() (pods []LoggedPod) {
 	host, _ := os.Hostname()
 	node := cmp.Or(f.Kubelet().Node, host)
-	for _, directory := range f.Glob("/var/log/pods/*") {
+	for _, directory := range f.Glob(f.PodLogs() + "/*") {
 		namespace, nameAndUID, _ := strings.Cut(path.Base(directory), "_")
 		name, _, _ := strings.Cut(nameAndUID, "_")
 		pods = append(pods, LoggedPod{directory, namespace, addon.OfPod(addon.Pod{Name: name, Node: node})})
