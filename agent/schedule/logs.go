@@ -3,15 +3,12 @@ package schedule
 import (
 	"context"
 	"maps"
-	"net"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
-	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
@@ -29,8 +26,10 @@ const (
 
 // logLines adds to the problems of one check the lines of logs that explain them.
 type logLines struct {
-	find   func(context.Context, nodefiles.Files, *fault.Kind, *health.Result) *health.LogLine
-	reader blocking.Caller[struct{}]
+	find    func(context.Context, nodefiles.Files, *fault.Kind, *health.Result, ...lasterror.Outage) *health.LogLine
+	outages *outages // of all checks of the node
+	hasRun  bool
+	reader  blocking.Caller[struct{}]
 
 	mu       sync.Mutex // guards the fields of the searches
 	searches map[searchKey]*logSearch
@@ -50,7 +49,9 @@ type logSearch struct {
 	line    *health.LogLine
 }
 
-func newLogLines() *logLines { return &logLines{find: lasterror.Find} }
+func newLogLines() *logLines {
+	return &logLines{find: lasterror.Find, outages: new(outages)}
+}
 
 // addTo sets the log lines of the verdicts of a run.
 func (l *logLines) addTo(ctx context.Context, verdicts []check.Verdict, j *Job, env *check.Env) {
@@ -60,6 +61,8 @@ func (l *logLines) addTo(ctx context.Context, verdicts []check.Verdict, j *Job, 
 		}
 		return
 	}
+	l.outages.note(verdicts, j, !l.hasRun)
+	l.hasRun = true
 	byVerdict, due := l.update(verdicts, j, env.Node)
 	if len(due) > 0 && !l.reader.Busy() { // a disk that hangs delays only one run
 		files := env.Files
@@ -87,7 +90,7 @@ func (l *logLines) update(verdicts []check.Verdict, j *Job, node string) (byVerd
 	for i := range verdicts {
 		problem := verdicts[i].Result
 		kind := j.faultWithLog(&verdicts[i])
-		if kind == nil || isOnOtherNode(kind, &problem, node) {
+		if kind == nil || isOnOtherNode(&problem, node) {
 			continue
 		}
 		key := searchKey{problem.Subject, kind, problem.Form}
@@ -116,7 +119,7 @@ func (l *logLines) read(ctx context.Context, files nodefiles.Files, due []*logSe
 		search.due = problem.Observed.Add(min(age/4, maxLogInterval))
 		l.mu.Unlock()
 
-		line := l.find(ctx, files, search.kind, &problem)
+		line := l.find(ctx, files, search.kind, &problem, l.outages.until(problem.Observed)...)
 		if ctx.Err() != nil { // the line was chosen from a part of the log
 			return
 		}
@@ -126,35 +129,34 @@ func (l *logLines) read(ctx context.Context, files nodefiles.Files, due []*logSe
 	}
 }
 
-// isOnOtherNode reports whether a problem is elsewhere: the check says so, or the subject is the address of a server on
-// another node. The log of the DNS server here does not say why the one there fails.
-func isOnOtherNode(kind *fault.Kind, problem *health.Result, node string) bool {
-	if slices.ContainsFunc(problem.Blames, func(s fault.Suspect) bool { return s.Fault == fault.Any && s.Where != node }) {
-		return true
-	}
-	host, _, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(problem.Subject, "https://"), "http://"))
-	isAboutServer := kind.RunsOn != fault.AllNodes && err == nil
-	return isAboutServer && !hostaddr.IsOwn(host)
+// isOnOtherNode reports whether the check places a problem elsewhere.
+func isOnOtherNode(problem *health.Result, node string) bool {
+	return slices.ContainsFunc(problem.Blames, func(s fault.Suspect) bool { return s.Fault == fault.Any && s.Where != node })
 }
 
 // faultWithLog returns the fault of a result if a log is to be read for it, and otherwise nil.
 func (j *Job) faultWithLog(v *check.Verdict) *fault.Kind {
+	kind := j.faultOf(v)
+	if kind == nil || v.Log != nil || len(kind.LogsFor(v.Form)) == 0 {
+		return nil
+	}
+	return kind
+}
+
+// faultOf returns the fault of a result, or nil if it is no problem.
+func (j *Job) faultOf(v *check.Verdict) *fault.Kind {
 	r := &v.Result
-	if r.Status == health.OK || r.Status == health.Unknown || r.Log != nil {
+	if r.Status == health.OK || r.Status == health.Unknown {
 		return nil
 	}
 	if slices.ContainsFunc(j.Ignored, func(i Ignored) bool { return i.matches(r.Subject) }) {
 		return nil
 	}
-	kind := v.Kind()
-	if r.Fault == "" && len(j.Faults) > 0 {
-		kind = j.Faults[0]
-	}
 	if i := slices.IndexFunc(j.Faults, func(own *fault.Kind) bool { return own.Name == r.Fault }); i >= 0 {
-		kind = j.Faults[i]
+		return j.Faults[i]
 	}
-	if kind == nil || len(kind.LogsFor(r.Form)) == 0 {
-		return nil
+	if r.Fault == "" && len(j.Faults) > 0 {
+		return j.Faults[0]
 	}
-	return kind
+	return v.Kind()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/node/lasterror"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
@@ -19,7 +21,7 @@ func TestLogsAreReadOnlyForProblemsAndMayHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
 		disk := make(chan struct{})
-		logs := &logLines{find: func(context.Context, nodefiles.Files, *fault.Kind, *health.Result) *health.LogLine {
+		logs := &logLines{outages: new(outages), find: func(context.Context, nodefiles.Files, *fault.Kind, *health.Result, ...lasterror.Outage) *health.LogLine {
 			reads++
 			<-disk
 			return &health.LogLine{Text: "why"}
@@ -68,14 +70,10 @@ func TestServerOnAnotherNodeGetsNoLineFromHere(t *testing.T) {
 		"placed here":                 {fault.DNSKind, "203.0.113.9:53", fault.Suspect{Fault: fault.Any, Where: "node-1"}, true},
 		"placed elsewhere":            {fault.DNSKind, "203.0.113.9:53", fault.Suspect{Fault: fault.Any, Where: "node-2"}, false},
 		"a fault elsewhere suspected": {fault.DNSKind, "203.0.113.9:53", fault.Suspect{Fault: fault.Overlay, Where: "node-2"}, true},
-		"own address":                 {kind: fault.SchedulerKind, subject: "127.0.0.1:10259", wantsLine: true},
-		"address of another node":     {kind: fault.SchedulerKind, subject: "203.0.113.9:10259"},
-		"URL of another node":         {kind: fault.SchedulerKind, subject: "https://203.0.113.9:10259"},
-		"no address":                  {kind: fault.SchedulerKind, subject: "lease", wantsLine: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				logs := &logLines{find: func(context.Context, nodefiles.Files, *fault.Kind, *health.Result) *health.LogLine {
+				logs := &logLines{outages: new(outages), find: func(context.Context, nodefiles.Files, *fault.Kind, *health.Result, ...lasterror.Outage) *health.LogLine {
 					return &health.LogLine{Text: "why"}
 				}}
 				verdicts := []check.Verdict{{Result: health.Result{Status: health.Critical, Subject: c.subject, Blames: []fault.Suspect{c.blames}}}}
@@ -125,4 +123,43 @@ func TestLogIsReadForTheSecondFaultOfACheck(t *testing.T) {
 	if kind := job.faultWithLog(&check.Verdict{Result: health.Result{Status: health.Critical, Fault: fault.Kubelet}}); kind != fault.KubeletKind {
 		t.Errorf("got %v", kind)
 	}
+}
+
+func TestSearchKnowsTheOutagesOfAllChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		known := new(outages)
+		run := func(logs *logLines, kind *fault.Kind, status health.Status) time.Time {
+			time.Sleep(time.Minute)
+			verdicts := []check.Verdict{{Result: health.Result{Subject: "s", Status: status, Observed: time.Now()}}}
+			logs.addTo(t.Context(), verdicts, &Job{Check: check.Check{Name: string(kind.Name), Faults: []*fault.Kind{kind}}}, &check.Env{})
+			return time.Now()
+		}
+		var got []lasterror.Outage
+		find := func(_ context.Context, _ nodefiles.Files, _ *fault.Kind, _ *health.Result, all ...lasterror.Outage) *health.LogLine {
+			got = all
+			return nil
+		}
+		api := &logLines{outages: known, find: find}
+		run(api, fault.APIServerKind, health.OK)
+		from := run(api, fault.APIServerKind, health.Critical)
+		until := run(api, fault.APIServerKind, health.Critical)
+		run(api, fault.APIServerKind, health.OK)
+		again := run(api, fault.APIServerKind, health.Critical)
+		now := run(&logLines{outages: known, find: find}, fault.KubeletKind, health.Warning)
+		want := []lasterror.Outage{
+			{Fault: fault.APIServer, Subject: "s", From: from, Until: until, IsCritical: true},
+			{Fault: fault.APIServer, Subject: "s", From: again, Until: now, IsCritical: true},
+			{Fault: fault.Kubelet, Subject: "s", Until: now},
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+		for range maxOutages {
+			run(api, fault.APIServerKind, health.OK)
+			run(api, fault.APIServerKind, health.Critical)
+		}
+		if len(got) != maxOutages {
+			t.Errorf("%d outages are kept", len(got))
+		}
+	})
 }

@@ -55,9 +55,6 @@ func (c *checker) judgeForwarding(subject *check.Subject) {
 	case err != nil:
 		subject.Unknown("does not show whether it forwards packets of pods: %v", err)
 	case value[0] == 0:
-		subject.Critical("does not forward packets of pods: %s is 0", setting).
-			Is(fault.Forwarding).
-			Fills(fault.SysctlBlank, setting).
-			Breaks(fault.Overlay)
+		subject.Critical("does not forward packets of pods: %s is 0", setting).Is(fault.Forwarding).Breaks(fault.Overlay)
 	}
 }

@@ -27,8 +27,6 @@ type Log struct {
 	AnyLevel  bool // lines of level info, because the topics quote the error itself
 	MayBeOld  bool // errors that began long before the finding, because the fault shows only later
 
-	// LostAPI is set if failed connections to the API server are the reason. Usually they are an effect.
-	LostAPI bool
 }
 
 // LogsFor returns the logs to read for a form, in this order.

@@ -18,7 +18,9 @@ type Entry struct {
 	Invocation string // identifies one start of the unit
 	IsError    bool   // by its priority or error number; what a service prints has neither
 	IsFromRoot bool
-	Event      Event // empty for most entries
+	// IsUnreadable is set if the message is too large or damaged.
+	IsUnreadable bool
+	Event        Event // empty for most entries
 }
 
 // Event is the ID that systemd gives to one kind of its messages, whatever their wording is.
@@ -26,6 +28,8 @@ type Event string
 
 // Events of a unit. journalctl --list-catalog has all.
 const (
+	StartBegun    Event = "7d4958e842da4a758f6c1cdc7b36dcc5"
+	Started       Event = "39f53479d3a045ac8e11786248231fbf"
 	StopBegun     Event = "de5b426a63be47a7b6ac3eaac82e2f6f"
 	ProcessExited Event = "98e322203f7a4ed290d09fe03c09fe15" // with an error or by a signal
 	Succeeded     Event = "7ad2d189f7e94e70a38c781354912448"
@@ -52,7 +56,7 @@ func Last(ctx context.Context, reader io.ReaderAt, field Field, unit string, lim
 	defer f.zstd.Close()
 	payloads := map[uint64]string{} // by offset: entries share most of them
 	for _, offset := range f.lastOffsets(f.findData(field, unit), limit) {
-		if entry := f.entry(offset, payloads); entry.Message != "" {
+		if entry := f.entry(offset, payloads); entry.Message != "" || entry.IsUnreadable {
 			entries = append(entries, entry)
 		}
 	}
@@ -110,12 +114,15 @@ func (f *file) lastOffsets(data block, limit int) (offsets []uint64) {
 func (f *file) entry(offset uint64, payloads map[uint64]string) Entry {
 	object := f.object(offset, entryObject)
 	entry := Entry{Time: time.UnixMicro(int64(object.uint64(entryTime)))}
+	lacksField := false
 	for item := range slices.Chunk(object.from(entryItems), int(f.entryItemSize)) {
 		at := item.number(0, f.offsetSize)
 		if _, isKnown := payloads[at]; !isKnown {
 			payloads[at] = f.payload(f.object(at, dataObject))
 		}
 		switch name, value, _ := strings.Cut(payloads[at], "="); name {
+		case "":
+			lacksField = true
 		case "MESSAGE":
 			entry.Message = value
 		case "MESSAGE_ID":
@@ -132,5 +139,6 @@ func (f *file) entry(offset uint64, payloads map[uint64]string) Entry {
 			}
 		}
 	}
+	entry.IsUnreadable = lacksField && entry.Message == ""
 	return entry
 }

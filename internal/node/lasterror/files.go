@@ -3,6 +3,8 @@ package lasterror
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,7 +20,8 @@ const (
 	maxContainers = 6 // of a pod
 )
 
-const podLogs = "/var/log/pods"
+// unreadableLine stands for what cannot be read, so that an older error does not count as the last one.
+const unreadableLine = "?\x00"
 
 // node reads the logs of a node.
 type node struct{ nodefiles.Files }
@@ -41,11 +44,14 @@ func (n node) newest(paths []string, limit int) []string {
 	return paths[:min(limit, len(paths))]
 }
 
-// tail returns the last lines of a file, and none if it cannot be read.
+// tail returns the last lines of a file, and none if it does not exist.
 func (n node) tail(path string) (lines []string, isTruncated bool) {
 	file, err := n.Open(path)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false
+	}
+	if err != nil {
+		return []string{unreadableLine}, false
 	}
 	defer file.Close()
 	start := max(0, file.Info.Size()-maxTail)
@@ -55,6 +61,9 @@ func (n node) tail(path string) (lines []string, isTruncated bool) {
 	skipped := max(0, len(lines)-maxLines)
 	if start > 0 && len(lines) > 0 {
 		skipped = max(skipped, 1) // the first line is incomplete
+	}
+	if skipped > 0 && skipped == len(lines) {
+		return []string{unreadableLine}, true
 	}
 	return lines[skipped:], skipped > 0
 }
@@ -128,12 +137,15 @@ func (n node) readContainer(directory string) excerpt {
 
 func (rs *records) addContainerLines(lines []string, run string) {
 	var whole strings.Builder
-	for _, line := range lines {
+	for i, line := range lines {
 		part, written, isComplete := unwrap(line)
 		whole.WriteString(part)
-		if isComplete {
+		if isComplete || i == len(lines)-1 { // a program may exit without a final newline
 			r := parse(whole.String())
 			r.time = written
+			if written.IsZero() && len(*rs) > 0 {
+				r.time = (*rs)[len(*rs)-1].time
+			}
 			r.run = run
 			rs.add(whole.String(), r)
 			whole.Reset()
@@ -151,9 +163,12 @@ func unwrap(line string) (text string, written time.Time, isComplete bool) {
 		text, isComplete = strings.CutSuffix(docker.Log, "\n")
 		return text, docker.Time, isComplete
 	}
-	parts := strings.SplitN(line, " ", 4)
+	parts := strings.SplitN(strings.TrimLeft(line, "\x00"), " ", 4)
 	written, err := time.Parse(time.RFC3339, parts[0])
-	if err != nil || len(parts) < 4 {
+	if err != nil {
+		return unreadableLine, written, true
+	}
+	if len(parts) < 4 {
 		return "", written, true
 	}
 	return parts[3], written, parts[2] != "P"

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
-	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
@@ -26,7 +24,7 @@ var volumeOperation = regexp.MustCompile(`Error: (\S+ failed for volume "[^"]*")
 
 // OfPods returns the errors about pods at the end of the kubelet's log, the oldest first.
 func OfPods(ctx context.Context, files nodefiles.Files) (all []PodError) {
-	for _, log := range (node{files.Optional()}).read(ctx, fault.Log{Program: distro.Kubelet}, &health.Result{}) {
+	for _, log := range (node{files.Optional()}).readProgram(ctx, distro.Kubelet, nil) {
 		for i, r := range log.records {
 			if r.level != failure {
 				continue

@@ -3,14 +3,13 @@
 package lasterror
 
 import (
+	"cmp"
 	"context"
-	"maps"
-	"path/filepath"
-	"slices"
+	"net"
 	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/addon"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -26,19 +25,58 @@ const (
 // patience is how long a log may take to respond. Logs are rarely in the cache, and no result waits for them.
 const patience = 3 * time.Second
 
-// Find returns the masked line that explains a problem of this node, or nil.
-func Find(ctx context.Context, files nodefiles.Files, kind *fault.Kind, problem *health.Result) *health.LogLine {
+// Find returns the masked line that explains a problem, or nil. It reads the logs of this node. The outages tell which
+// failed connections are only effects, and when the program did not work before.
+func Find(ctx context.Context, files nodefiles.Files, kind *fault.Kind, problem *health.Result, outages ...Outage) *health.LogLine {
 	files.Patience = patience
 	files, missed := files.Track()
+	line := node{files}.find(ctx, kind, problem, outages)
+	if missed.Needed() != nil { // a newer line may be in what does not respond
+		return nil
+	}
+	return line
+}
+
+// find returns the first line that gives a reason, or else the first that at least says what the program waits for.
+func (n node) find(ctx context.Context, kind *fault.Kind, problem *health.Result, outages []Outage) (vague *health.LogLine) {
 	for _, declared := range kind.LogsFor(problem.Form) {
-		q := newQuestion(kind, declared, problem)
-		for _, log := range (node{files}).read(ctx, declared, problem) {
-			if r, ok := q.choose(log); ok && missed.Needed() == nil { // a newer line may be in what does not respond
+		q := newQuestion(kind, declared, problem, outages)
+		if declared.Balancer != isServerElsewhere(kind, problem) {
+			continue
+		}
+		for _, log := range n.read(ctx, &q, problem.Names) {
+			r, ok := q.choose(log)
+			if !ok {
+				continue
+			}
+			if r.givesReason() {
 				return r.line(log.source)
 			}
+			if r.blamesRuntime() {
+				return cmp.Or(n.findExitOfRuntime(ctx, &r, q.now), r.line(log.source))
+			}
+			vague = cmp.Or(vague, r.line(log.source))
+		}
+	}
+	return vague
+}
+
+// findExitOfRuntime returns the reason for an exit that the parent of the container runtime has logged, or nil.
+func (n node) findExitOfRuntime(ctx context.Context, exit *record, now time.Time) *health.LogLine {
+	q := question{state: stopped, now: now, began: exit.time, onset: exit.time.Add(-usualLead)}
+	for _, log := range n.readProgram(ctx, distro.Runtime, nil) {
+		if r, ok := q.choose(log); ok && exit.time.Sub(r.time) < detectionDelay {
+			return r.line(log.source)
 		}
 	}
 	return nil
+}
+
+// isServerElsewhere reports whether the subject is the address of a server on another node. The log of the DNS server
+// here does not say why the one there fails.
+func isServerElsewhere(kind *fault.Kind, problem *health.Result) bool {
+	host, _, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(problem.Subject, "https://"), "http://"))
+	return kind.RunsOn != fault.AllNodes && err == nil && !hostaddr.IsOwn(host)
 }
 
 // InTerminationMessage returns the masked line that says why a container has exited, or nil. The message is either
@@ -53,7 +91,7 @@ func InTerminationMessage(container, message string, exited time.Time) *health.L
 	if len(log) == 1 && log[0].isPlain {
 		log[0].level = fatal
 	}
-	q := question{now: exited, state: stopped}
+	q := question{now: exited.Add(goodbyeTime), state: stopped}
 	if r, ok := q.choose(excerpt{records: log}); ok {
 		return r.line("container " + container)
 	}
@@ -64,74 +102,30 @@ func (r *record) line(source string) *health.LogLine {
 	return health.LogLine{Source: source, Time: r.time, Text: r.text, Fatal: r.level == fatal}.Masked()
 }
 
-func newQuestion(kind *fault.Kind, declared fault.Log, problem *health.Result) question {
-	q := question{now: problem.Observed, began: problem.Began, onset: problem.Began.Add(-usualLead), wantsLostAPI: declared.LostAPI}
+func newQuestion(kind *fault.Kind, declared fault.Log, problem *health.Result, outages []Outage) question {
+	q := question{
+		Log: declared, fault: kind.Name, subject: problem.Subject, outages: outages,
+		now: problem.Observed, began: problem.Began, onset: problem.Began.Add(-usualLead),
+	}
 	if kind.Late {
 		q.onset = problem.Began.Add(-lateLead)
 	}
+	q.Topics = nil
 	for _, topic := range declared.Topics {
-		q.topics = append(q.topics, strings.ReplaceAll(topic, "{subject}", strings.ToLower(problem.Subject)))
+		q.Topics = append(q.Topics, strings.ReplaceAll(topic, "{subject}", strings.ToLower(problem.Subject)))
 	}
 	switch problem.Form {
 	case fault.NotRunning, fault.FailedService:
 		q.state = stopped
 	case fault.Crashes:
 		q.state = crashing
-	case fault.Hangs, fault.ShutsDown:
+	case fault.Hangs:
+		q.state = stalled
+	case fault.ShutsDown:
+		q.state = shutsDown
+	}
+	if declared.Balancer { // the form is that of its address. It says once why it gives that up
 		q.state = stalled
 	}
 	return q
-}
-
-func (n node) read(ctx context.Context, declared fault.Log, problem *health.Result) []excerpt {
-	switch {
-	case declared.SubjectPod:
-		pods := n.Glob(podLogs + "/" + strings.ReplaceAll(problem.Subject, "/", "_") + "_*")
-		return n.readPod(pods, problem.Names[fault.ContainerBlank])
-	case declared.PodsOf != "":
-		return n.readPodsOf(declared.PodsOf)
-	case declared.Unit == string(fault.UnitBlank):
-		var logs []excerpt
-		for _, unit := range problem.Names.Units() {
-			logs = append(logs, n.readUnit(ctx, distro.Journal{Unit: unit}))
-		}
-		return logs
-	case declared.Unit != "":
-		return []excerpt{n.readUnit(ctx, distro.Journal{Unit: declared.Unit})}
-	}
-	installation := n.Installation().Distro()
-	installation.Member = problem.Names.EtcdMember()
-	switch where := installation.Log(declared.Program).(type) {
-	case distro.Journal:
-		return []excerpt{n.readUnit(ctx, where)}
-	case distro.File:
-		return []excerpt{n.readFile(where.Path, "")}
-	case distro.Container:
-		pods := n.Glob(filepath.Dir(filepath.Dir(where.Pattern())))
-		if logs := n.readPod(pods, string(where.Program)); len(logs) > 0 {
-			return logs
-		}
-		return []excerpt{n.readUnit(ctx, distro.Journal{Unit: string(where.Program)})} // installed by hand
-	}
-	return nil
-}
-
-// readPodsOf reads the system pods without which a fault occurs. A pod in another namespace is an application, whatever
-// its name is.
-func (n node) readPodsOf(name fault.Name) (logs []excerpt) {
-	const maxPods = 3
-	namespaces := addon.Namespaces()
-	programs := map[string]*addon.Addon{} // by the directory of the pod
-	for _, pod := range n.LoggedPods() {
-		if slices.Contains(namespaces, pod.Namespace) && fault.BrokenBy(pod.Program) == name {
-			programs[pod.Directory] = pod.Program
-		}
-	}
-	for _, pod := range n.newest(slices.Collect(maps.Keys(programs)), maxPods) {
-		logs = append(logs, n.readPod([]string{pod}, "")...)
-		for _, file := range programs[pod].LogFiles {
-			logs = append(logs, n.readFile(file, ""))
-		}
-	}
-	return logs
 }

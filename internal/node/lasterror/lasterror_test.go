@@ -1,8 +1,10 @@
 package lasterror
 
 import (
+	"bytes"
 	"compress/gzip"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/journal"
@@ -32,15 +35,38 @@ var recorded = map[string]string{
 	"apiserver-stopped":     "",
 	"etcd-stopped":          "",
 	"coredns":               "Unknown directive 'forwardd'",
+	"etcd-heartbeat":        "5 times as --heartbeat-interval[1000ms]",
+	"etcd-peer-name":        "expected IP in URL for binding (https://cp-1.example:2380)",
+	"etcd-advertise":        "when --listen-client-urls is set explicitly",
+	"etcd-config":           "embed.configYAML",
+	"etcd-variable":         "cannot contain colon",
+	"flannel-network":       `PodCIDR of the "node-1" node`,
 	"containerd":            "was expecting a table key",
 }
 
-const schedulerLogs = podLogs + "/kube-system_kube-scheduler-cp-1_0a/kube-scheduler/"
+const (
+	podLogs       = distro.PodLogs
+	schedulerLogs = podLogs + "/kube-system_kube-scheduler-cp-1_0a/kube-scheduler/"
+)
 
 func load(t testing.TB, path string) string {
 	content, err := os.ReadFile(path)
 	try.Must(t, err)
+	if strings.HasSuffix(path, ".gz") {
+		reader, err := gzip.NewReader(bytes.NewReader(content))
+		try.Must(t, err)
+		content, err = io.ReadAll(reader)
+		try.Must(t, err)
+	}
 	return string(content)
+}
+
+func newInstalledNode(t *testing.T, installerFiles []string, logs map[string]string) nodefiles.Files {
+	contents := maps.Clone(logs)
+	for _, path := range installerFiles {
+		contents[path] = "kind: Config\n"
+	}
+	return newNode(t, contents)
 }
 
 func newNode(t *testing.T, contents map[string]string) nodefiles.Files {
@@ -56,11 +82,13 @@ func newNode(t *testing.T, contents map[string]string) nodefiles.Files {
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
+func before(seconds int) time.Time { return noon.Add(-time.Duration(seconds) * time.Second) }
+
 // logged returns lines as a container runtime has stored them, at each of some seconds before noon.
 func logged(lines string, seconds ...int) (log string) {
 	for _, ago := range seconds {
 		for line := range strings.SplitSeq(lines, "\n") {
-			log += noon.Add(-time.Duration(ago)*time.Second).Format(time.RFC3339Nano) + " stderr F " + line + "\n"
+			log += before(ago).Format(time.RFC3339Nano) + " stderr F " + line + "\n"
 		}
 	}
 	return log
@@ -85,6 +113,7 @@ func TestOutputOfRealPrograms(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			output := load(t, "testdata/"+name+".txt")
 			files := newNode(t, map[string]string{schedulerLogs + "0.log": logged(output, 5), "/var/log/kubelet.log": output})
+			try.Must(t, os.Chtimes(files.Path("/var/log/kubelet.log"), before(5), before(5)))
 			expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.NotRunning)), want)
 			expect(t, Find(t.Context(), files, fault.KubeletKind, problem(fault.NotRunning)), want)
 			expect(t, InTerminationMessage("c", output, noon), want)
@@ -124,6 +153,8 @@ func TestEndOfAService(t *testing.T) {
 	}
 	forged := event(journal.StopBegun, 599)
 	forged.IsFromRoot = false
+	killed := event(journal.ProcessExited, 599)
+	killed.Message = "Main process exited, code=killed, status=9/KILL"
 	for name, c := range map[string]struct {
 		level       level           // of the only line, which is ten minutes old
 		events      []journal.Entry // the newest first
@@ -132,6 +163,7 @@ func TestEndOfAService(t *testing.T) {
 		"exits with an error":         {level: failure, events: []journal.Entry{event(journal.ProcessExited, 599)}, wantsReason: true},
 		"gives up with exit code 0":   {level: failure, events: []journal.Entry{event(journal.Succeeded, 599)}, wantsReason: true},
 		"killed long after an error":  {level: failure, events: []journal.Entry{event(journal.ProcessExited, 12)}},
+		"killed just after an error":  {level: failure, events: []journal.Entry{killed}},
 		"stopped just after an error": {level: failure, events: []journal.Entry{event(journal.Succeeded, 598), event(journal.StopBegun, 599)}},
 		"fails while it is stopped":   {level: fatal, events: []journal.Entry{event(journal.ProcessExited, 599), event(journal.StopBegun, 601)}},
 		"a user forges the stop":      {level: fatal, events: []journal.Entry{forged}, wantsReason: true},
@@ -139,20 +171,69 @@ func TestEndOfAService(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			line := record{level: c.level, text: "no such container", time: noon.Add(-10 * time.Minute), run: "a"}
 			q := question{now: noon, began: noon.Add(-10 * time.Second), state: stopped}
-			if _, got := q.choose(excerpt{records: records{line}, endings: endingsOf(c.events)}); got != c.wantsReason {
+			if _, got := q.choose(excerpt{records: records{line}, reports: reportsOf(c.events)}); got != c.wantsReason {
 				t.Errorf("the line is chosen: %t", got)
 			}
 		})
 	}
 }
 
-func TestLostConnectionExplainsOnlyAWrongServer(t *testing.T) {
-	const line = `W0101 12:00:00.0 1 a.go:1] Get "https://10.0.0.1:6444/api/v1/nodes": dial tcp: connection refused`
-	files := newNode(t, map[string]string{schedulerLogs + "0.log": logged(line, 9, 5)})
-	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.WrongServer)), "connection refused")
-	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.FailsChecks)), "")
-	files = newNode(t, map[string]string{schedulerLogs + "0.log": logged("I"+klog+"using https://10.0.0.1:6444/api/v1, dial tcp", 9, 5)})
-	expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.WrongServer)), "")
+// The warning is one that containerd logs at each start.
+func TestComplaintOfAGoodStartIsNoReason(t *testing.T) {
+	const devmapper = "could not use snapshotter devmapper in metadata plugin"
+	for name, c := range map[string]struct {
+		earlier    report
+		wantsError bool
+	}{
+		"the run before has worked":         {earlier: report{ended: before(13), wasStopped: true}},
+		"it has never finished starting":    {earlier: report{ended: before(13), wasStopped: true, isStarting: true}, wantsError: true},
+		"it has exited with that complaint": {earlier: report{ended: before(100)}, wantsError: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := excerpt{reports: map[string]report{"a": c.earlier}, records: records{
+				{level: warning, text: devmapper, time: before(100), run: "a"},
+				{level: warning, text: devmapper, time: before(12), run: "b"},
+			}}
+			q := newQuestion(fault.CRIKind, fault.Log{}, problem(fault.NotRunning), nil)
+			if _, got := q.choose(log); got != c.wantsError {
+				t.Errorf("the line is chosen: %t", got)
+			}
+			q.state = running
+			log.reports["a"] = report{}
+			log.records[0].time = before(40)
+			if r, got := q.choose(log); got {
+				t.Errorf("two starts count as a repetition: %v", r)
+			}
+		})
+	}
+}
+
+func TestLostConnectionIsAnEffectOnlyWhileItsCauseIsReported(t *testing.T) {
+	down := func(name fault.Name, untilSecondsAgo int) []Outage {
+		return []Outage{{Fault: name, Until: before(untilSecondsAgo), IsCritical: true}}
+	}
+	const ofDocker = "E" + klog + "Cannot connect to the Docker daemon at unix:///var/run/docker.sock"
+	lostLease := logged(refused+"\nF"+klog+"leaderelection lost", 5)
+	for name, c := range map[string]struct {
+		log, want string
+		outages   []Outage
+	}{
+		"the API server works":        {log: logged(refused, 9, 5), want: "connection refused"},
+		"the API server is down":      {log: logged(refused, 9, 5), outages: down(fault.APIServer, 0)},
+		"it has just returned":        {log: logged(refused, 9, 5), outages: down(fault.APIServer, 10)},
+		"it has returned long ago":    {log: logged(refused, 9, 5), outages: down(fault.APIServer, 60), want: "connection refused"},
+		"it only has a warning":       {log: logged(refused, 9, 5), outages: []Outage{{Fault: fault.APIServer, Until: noon}}, want: "connection refused"},
+		"another server is down":      {log: logged(refused, 9, 5), outages: down(fault.Docker, 0), want: "connection refused"},
+		"Docker is down":              {log: logged(ofDocker, 9, 5), outages: down(fault.Docker, 0)},
+		"an answer is no effect":      {log: logged(forbidden, 9, 5), outages: down(fault.APIServer, 0), want: "forbidden"},
+		"exits, the API server works": {log: lostLease, want: "connection refused"},
+		"exits, and it is down":       {log: lostLease, outages: down(fault.APIServer, 0)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := newNode(t, map[string]string{schedulerLogs + "0.log": c.log})
+			expect(t, Find(t.Context(), files, fault.SchedulerKind, problem(fault.FailsChecks), c.outages...), c.want)
+		})
+	}
 }
 
 func TestLogsOfOthersExplainNothing(t *testing.T) {
@@ -174,10 +255,7 @@ func TestNoLineWhileAPartOfTheLogHangs(t *testing.T) {
 }
 
 func TestJournalBehindALink(t *testing.T) {
-	reader, err := gzip.NewReader(strings.NewReader(load(t, "../journal/testdata/compact.journal.gz")))
-	try.Must(t, err)
-	content, err := io.ReadAll(reader)
-	try.Must(t, err)
+	content := []byte(load(t, "../journal/testdata/compact.journal.gz"))
 	files := newNode(t, map[string]string{"/data/log/journal/0a/system@1.journal": string(content), "/run/log/journal/0a/system.journal": "LPKSHHRH damaged"})
 	try.Must(t, os.Symlink("/data", files.Path("/var")))
 	for units, want := range map[string]string{
@@ -200,7 +278,7 @@ func TestHugeLineAndFIFO(t *testing.T) {
 	file, err := os.Create(files.Path("/var/log/kubelet.log"))
 	try.Must(t, err)
 	defer file.Close()
-	_, err = file.WriteAt([]byte("\npanic: the end\n\xff\x00 error\n"), 10<<30) // the file is sparse
+	_, err = file.WriteAt([]byte("\npanic: the end\n"), 10<<30) // the file is sparse
 	try.Must(t, err)
 	expect(t, Find(t.Context(), files, fault.KubeletKind, problem(fault.NotRunning)), "panic: the end")
 

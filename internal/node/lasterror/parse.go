@@ -17,7 +17,8 @@ import (
 type level int
 
 const (
-	noise level = iota // empty lines, stack frames, usage texts, binary data
+	noise      level = iota // empty lines, stack frames, usage texts
+	unreadable              // too long, binary or cut off: it may have been an error
 	info
 	warning
 	failure
@@ -27,7 +28,7 @@ const (
 var levels = map[string]level{
 	"w": warning, "warn": warning, "warning": warning,
 	"e": failure, "err": failure, "erro": failure, "error": failure,
-	"f": fatal, "fata": fatal, "fatal": fatal, "panic": fatal, "crit": fatal, "emerg": fatal, "alert": fatal,
+	"f": fatal, "c": fatal, "fata": fatal, "fatal": fatal, "panic": fatal, "crit": fatal, "emerg": fatal, "alert": fatal,
 }
 
 func levelNamed(name string) level { return cmp.Or(levels[strings.ToLower(name)], info) }
@@ -41,22 +42,22 @@ type record struct {
 	pod   string // that it is about, if it has such a field
 
 	isPlain   bool // it has no level: programs print like this when they give up
+	hasError  bool // it has a field with an error
 	lacksZone bool // its time has neither year nor time zone
 }
 
-// maxLine is the length in bytes above which a line is skipped. A part of it could not be masked reliably.
+// maxLine is the length in bytes from which on a line is not read. A part of it could not be masked reliably.
 const maxLine = 16 << 10
 
 var (
 	klogLine   = regexp.MustCompile(`^([IWEF])(\d{4} \d\d:\d\d:\d\d\.\d+) +\d+ \S+:\d+\] (.*)`)
 	logfmtLine = regexp.MustCompile(`^(?:time|ts|t|level)=`)
-	// taggedLine has its level after the time, if that is there: "[ERROR] text", "FATA[0000] text".
-	taggedLine = regexp.MustCompile(`^[\d\s:./TZ+-]*(?:\[(?i:(` + tags + `))\]|(` + tags + `)\b)(?:\[\d+\]| +\(\d+\) )?:?\s*(.*)`)
-	panicLine  = regexp.MustCompile(`^(?:panic|fatal error): `)
+	// taggedLine has its level after the time, if that is there: "[ERROR] text", "FATA[0000] text", "E | text".
+	taggedLine = regexp.MustCompile(`^[\d\s:./TZ+-]*(?:(?:[a-z]+: )?\[(?i:(` + tags + `))\]|(` + tags + `)\b|([DINWEC]) \| )` +
+		`(?:\[([\d:.TZ+-]+)\]|[\d/ ]+\(\d+\) )?:?\s*(?:\S+\.go \d+: )?(.*)`)
+	panicLine = regexp.MustCompile(`^(?:panic|fatal error|SIG(?:ABRT|SEGV|BUS|ILL)): `)
 	// frameLine matches the lines of stack traces and usage texts. Most of them are indented.
-	frameLine = regexp.MustCompile(`^(?:\s|$|goroutine \d|created by |\[signal |\S+\(.*\)$|exit status \d+$|[Uu]sage\b|[\w ()]+:$|(?:Run|Use|See|Try) .*help)`)
-	complaint = regexp.MustCompile(`(?i)error\b|exception\b|\b(?:fatal|failed|cannot|can't|couldn't|unable|invalid|unknown|unrecognized|` +
-		`missing|denied|refused|required|must|not|no such|no space|already in use|too many|read-only)\b`)
+	frameLine    = regexp.MustCompile(`^(?:\s|$|goroutine \d|created by |\[signal |\S+\(.*\)$|exit status \d+$|[Uu]sage\b|[\w ()]+:$|(?:Run|Use|See|Try) .*help)`)
 	plainWarning = regexp.MustCompile(`(?i)^warning\b|deprecated|ignoring`)
 	leadingTime  = regexp.MustCompile(`^\d{4}[/-]\d\d[/-]\d\d[ T][\d:.,Z+-]+ `)
 )
@@ -65,15 +66,16 @@ const tags = `DEBUG|INFO|NOTICE|WARN|WARNING|ERRO|ERROR|FATA|FATAL|PANIC|CRIT|EM
 
 // parse recognizes the format of each line anew, because libraries in one program use different ones.
 func parse(line string) record {
-	if len(line) > maxLine || !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
-		return record{}
+	line = strings.TrimLeft(line, "\x00") // a file has such a gap after a power failure
+	if len(line) >= maxLine || strings.ContainsRune(line, 0) {
+		return record{level: unreadable}
 	}
-	line = text.WithoutEscapes(line)
+	line = text.WithoutEscapes(strings.ToValidUTF8(line, string(utf8.RuneError)))
 	if match := klogLine.FindStringSubmatch(line); match != nil {
 		return parseKlog(match[1], match[2], match[3])
 	}
 	switch {
-	case strings.HasPrefix(line, "{"):
+	case strings.HasPrefix(line, `{"`):
 		return parseJSON(line)
 	case logfmtLine.MatchString(line):
 		return parseLogfmt(line)
@@ -83,7 +85,8 @@ func parse(line string) record {
 		return record{level: fatal, text: line}
 	}
 	if match := taggedLine.FindStringSubmatch(line); match != nil {
-		return record{level: levelNamed(match[1] + match[2]), text: match[3]}
+		written, _ := time.Parse(time.RFC3339, match[4])
+		return record{level: levelNamed(match[1] + match[2] + match[3]), text: match[5], time: written}
 	}
 	r := record{level: info, text: leadingTime.ReplaceAllString(line, ""), isPlain: true}
 	if complaint.MatchString(line) && !plainWarning.MatchString(line) {
@@ -105,7 +108,8 @@ func parseKlog(severity, stamp, message string) record {
 
 func parseLogfmt(line string) record {
 	f := logfmtFields(line)
-	if f["component"] != "" && f["stream"] != "" { // k0s quotes the lines of its children
+	isQuoted := f["stream"] != "" || klogLine.MatchString(f["msg"])
+	if f["component"] != "" && isQuoted { // k0s quotes the lines of its children
 		return parse(f["msg"])
 	}
 	return f.record()
@@ -114,7 +118,7 @@ func parseLogfmt(line string) record {
 func parseJSON(line string) record {
 	var values map[string]json.RawMessage
 	if json.Unmarshal([]byte(line), &values) != nil {
-		return record{}
+		return record{level: unreadable}
 	}
 	f := fields{}
 	for name, raw := range values {
@@ -148,18 +152,26 @@ func logfmtFields(line string) fields {
 	return f
 }
 
-// exitMessage is what all programs of Kubernetes log, as an ordinary error, when their main function fails.
-const exitMessage = "command failed"
+// What programs log, as an ordinary error, when their main function fails.
+const (
+	exitOfKubernetes = "command failed"
+	exitOfK3s        = "Shutdown request received: "
+)
 
 func (f fields) record() record {
 	r := record{level: levelNamed(cmp.Or(f["level"], f["severity"])), pod: f["pod"]}
 	r.time, _ = time.Parse(time.RFC3339, cmp.Or(f["time"], f["ts"]))
 	message := cmp.Or(f["msg"], f["message"])
-	if message == exitMessage {
+	if message == exitOfKubernetes {
 		r.level = fatal
 		message = ""
 	}
+	if reason, ok := strings.CutPrefix(message, exitOfK3s); ok && r.level == failure {
+		r.level = fatal
+		message = reason
+	}
 	parts := []string{message, cmp.Or(f["err"], f["error"])}
+	r.hasError = parts[1] != ""
 	r.text = strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ": ")
 	return r
 }

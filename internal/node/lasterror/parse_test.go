@@ -12,9 +12,14 @@ func TestParse(t *testing.T) {
 		line string
 		want record
 	}{
-		"too long":               {"panic: " + strings.Repeat("a", maxLine), record{}},
-		"not UTF-8":              {"panic: \xff", record{}},
-		"binary":                 {"panic: \x00", record{}},
+		"too long":               {"panic: " + strings.Repeat("a", maxLine), record{level: unreadable}},
+		"not UTF-8":              {"panic: \xff", record{level: fatal, text: "panic: \ufffd"}},
+		"binary":                 {"panic: \x00", record{level: unreadable}},
+		"cut JSON":               {`{"level":"fatal","msg":"a`, record{level: unreadable}},
+		"after a power failure":  {"\x00\x00panic: a", record{level: fatal, text: "panic: a"}},
+		"old etcd":               {"2021-06-28 16:12:32.2 I | etcdmain: not set", record{level: info, text: "etcdmain: not set"}},
+		"Calico":                 {"2022-05-26 09:48:14.8 [WARNING][9] startup/utils.go 49: a", record{level: warning, text: "a"}},
+		"HAProxy":                {"[ALERT] 089/222854 (28223) : a", record{level: fatal, text: "a"}},
 		"plain warning":          {"Warning: unknown key", record{level: info, text: "Warning: unknown key", isPlain: true}},
 		"child of k0s":           {`level=info msg="panic: a" component=etcd stream=stderr`, record{level: fatal, text: "panic: a"}},
 		"component, no stream":   {`level=error msg=a component=etcd`, record{level: failure, text: "a"}},
@@ -31,7 +36,7 @@ func TestParse(t *testing.T) {
 func TestLinesThatContinueNoError(t *testing.T) {
 	for name, next := range map[string]string{"not indented": "goroutine 1 [running]:", "too long": " " + strings.Repeat("a", maxLine)} {
 		log := records{{level: fatal, text: "errors:"}}
-		if log.add(next, parse(next)); len(log) != 1 || log[0].text != "errors:" {
+		if log.add(next, parse(next)); log[0].text != "errors:" {
 			t.Errorf("%s: got %.100v", name, log)
 		}
 	}

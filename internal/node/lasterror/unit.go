@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	maxJournalFiles = 3  // the journal may just have been rotated
-	maxUnitEvents   = 10 // entries of systemd about a unit
+	maxJournalFiles = 3  // of the system, and of users: the journal may just have been rotated
+	maxUnitEvents   = 40 // entries of systemd about a unit
 )
 
 // readUnit reads what a service has logged. Without a journal, as with OpenRC, that is in /var/log/NAME.log.
@@ -22,7 +22,7 @@ func (n node) readUnit(ctx context.Context, where distro.Journal) excerpt {
 	log.isTruncated = len(entries) == maxLines
 	entries = slices.DeleteFunc(entries, func(e journal.Entry) bool { return !strings.Contains(e.Message, where.Match) })
 	events := n.readJournal(ctx, journal.About, log.source, maxUnitEvents)
-	log.endings = endingsOf(events)
+	log.reports = reportsOf(events)
 	entries = withStartErrors(entries, events)
 	if len(entries) == 0 {
 		return n.readFile("/var/log/"+name+".log", where.Match)
@@ -47,6 +47,9 @@ func recordsOf(entries []journal.Entry) (log records) {
 	slices.SortStableFunc(entries, func(a, b journal.Entry) int { return a.Time.Compare(b.Time) })
 	for _, e := range entries {
 		r := parse(e.Message)
+		if e.IsUnreadable {
+			r.level = unreadable
+		}
 		r.time = e.Time
 		r.run = e.Invocation
 		if r.isPlain && e.IsError {
@@ -57,21 +60,29 @@ func recordsOf(entries []journal.Entry) (log records) {
 	return log
 }
 
-// endingsOf returns how the runs of a unit have ended. The newest event comes first.
-func endingsOf(events []journal.Entry) map[string]ending {
-	endings := map[string]ending{}
-	for _, e := range events { // the first event of a run counts: a program may fail while it is being stopped
-		if !e.IsFromRoot || e.Invocation == "" {
+// reportsOf returns what systemd says about the runs of a unit. The newest event comes first.
+func reportsOf(events []journal.Entry) map[string]report {
+	reports := map[string]report{}
+	for _, e := range slices.Backward(events) {
+		r := reports[e.Invocation]
+		if !e.IsFromRoot || e.Invocation == "" || !r.ended.IsZero() { // a program may fail while it is being stopped
 			continue
 		}
 		switch e.Event {
+		case journal.StartBegun:
+			r.isStarting = true
+		case journal.Started:
+			r.isStarting = false
 		case journal.StopBegun:
-			endings[e.Invocation] = ending{time: e.Time, wasStopped: true}
+			r.ended = e.Time
+			r.wasStopped = true
 		case journal.ProcessExited, journal.Succeeded:
-			endings[e.Invocation] = ending{time: e.Time}
+			r.ended = e.Time
+			r.wasKilled = strings.Contains(e.Message, "status=9/KILL")
 		}
+		reports[e.Invocation] = r
 	}
-	return endings
+	return reports
 }
 
 // isStartError reports whether systemd says why it cannot run a program: "UNIT: what failed: why". Most of its entries
@@ -82,11 +93,12 @@ func isStartError(e journal.Entry) bool {
 
 // readJournal returns the last entries of a unit, the newest first.
 func (n node) readJournal(ctx context.Context, field journal.Field, unit string, limit int) (entries []journal.Entry) {
-	var paths []string
+	var ofSystem, ofUsers []string // a service that runs as an ordinary user logs to the file of that user
 	for _, machine := range n.Glob("/run/log/journal/*", "/var/log/journal/*") {
-		paths = append(paths, n.Glob(machine+"/system*.journal*")...)
+		ofSystem = append(ofSystem, n.Glob(machine+"/system*.journal*")...)
+		ofUsers = append(ofUsers, n.Glob(machine+"/user-*.journal*")...)
 	}
-	for _, path := range n.newest(paths, maxJournalFiles) {
+	for _, path := range slices.Concat(n.newest(ofSystem, maxJournalFiles), n.newest(ofUsers, maxJournalFiles)) {
 		file, err := n.Open(path)
 		if err != nil {
 			continue

@@ -32,9 +32,19 @@ func TestPriorityCountsOnlyForLinesWithoutALevel(t *testing.T) {
 	}
 }
 
+func TestServiceStartsUntilItIsReady(t *testing.T) {
+	event := func(id journal.Event, run string) journal.Entry {
+		return journal.Entry{Event: id, Invocation: run, IsFromRoot: true}
+	}
+	got := reportsOf([]journal.Entry{event(journal.StartBegun, "b"), event(journal.Started, "a"), event(journal.StartBegun, "a")})
+	if got["a"].isStarting || !got["b"].isStarting {
+		t.Errorf("got %v", got)
+	}
+}
+
 // Otherwise it would apply to all lines that have no run.
 func TestEventWithoutARunEndsNothing(t *testing.T) {
-	if got := endingsOf([]journal.Entry{{Event: journal.StopBegun, IsFromRoot: true}}); len(got) > 0 {
+	if got := reportsOf([]journal.Entry{{Event: journal.StopBegun, IsFromRoot: true}}); len(got) > 0 {
 		t.Errorf("got %v", got)
 	}
 }

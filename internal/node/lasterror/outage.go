@@ -1,0 +1,61 @@
+package lasterror
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+)
+
+// Outage is a time in which a check of this node has reported a problem.
+type Outage struct {
+	Fault       fault.Name
+	Subject     string
+	From, Until time.Time // From is zero if the check has not seen the time before
+	IsCritical  bool
+}
+
+var (
+	lostConnection = regexp.MustCompile(`(?i)connection (?:re|lost)|timeout\b[^=]|timeout$|deadline exceeded|no route to host|unreachable|\bEOF\b|` +
+		`cannot connect|dial unix`)
+	loopback = regexp.MustCompile(`127\.0\.0\.1|\[::1\]|localhost`)
+	// abandoned matches what a server logs about a request that it could not serve, whatever has delayed it.
+	abandoned = regexp.MustCompile(`(?i)post-timeout activity|http: handler timeout|timeout or abort while handling|took too long|sending http\S* 50\d response`)
+)
+
+// servers has the addresses of the servers that have a check of their own.
+var servers = map[fault.Name]*regexp.Regexp{
+	fault.APIServer: regexp.MustCompile(`https://[^/\s]+/(?:apis?|version|healthz|livez|readyz)\b|:(?:6443|6444|9345)\b`),
+	fault.Etcd:      regexp.MustCompile(`:2379\b`),
+	fault.CRI:       regexp.MustCompile(`(?:containerd|crio|cri-dockerd)\.sock`),
+	fault.Docker:    regexp.MustCompile(`docker\.sock`),
+}
+
+// isEffect reports whether a record only says that a request has failed, while the reason for that is reported.
+func (q *question) isEffect(r *record) bool {
+	if abandoned.MatchString(r.text) {
+		return true
+	}
+	if !lostConnection.MatchString(r.text) {
+		return false
+	}
+	if own := servers[q.fault]; own != nil && own.MatchString(r.text) { // a server that joins a cluster connects to others, too
+		return loopback.MatchString(r.text) || strings.Contains(r.text, q.subject)
+	}
+	return slices.ContainsFunc(q.outages, func(o Outage) bool {
+		server := servers[o.Fault]
+		isOwnEffect := q.fault == fault.Docker && o.Fault == fault.CRI // Docker has a containerd of its own
+		wasDown := o.IsCritical && r.time.Before(o.Until.Add(detectionDelay))
+		return server != nil && wasDown && !isOwnEffect && server.MatchString(r.text)
+	})
+}
+
+// failsHere reports whether the server of the fault fails on this node, too.
+func (q *question) failsHere() bool {
+	return slices.ContainsFunc(q.outages, func(o Outage) bool {
+		return o.Fault == q.fault && o.IsCritical && o.Until.After(q.began.Add(-detectionDelay)) && hostaddr.IsOwn(o.Subject)
+	})
+}

@@ -1,0 +1,95 @@
+package lasterror
+
+import (
+	"regexp"
+	"strings"
+)
+
+// What the words of a record mean. The phrases are those that many programs share.
+var (
+	complaint = regexp.MustCompile(`(?i)error\b|exception\b|\b(?:fatal|failed|cannot|can't|couldn't|unable|invalid|unknown|unrecognized|` +
+		`missing|denied|refused|rejected|forbidden|unauthorized|expired|mismatch|timed out|i/o timeout|unreachable|required|must|not|` +
+		`no such|no space|no route|already in use|too many|read-only|doesn't|overlaps|unsupported|corrupted|out of memory|segmentation fault)\b`)
+	// failureFirst matches a message that begins with a failure, perhaps after the name of a module.
+	failureFirst = regexp.MustCompile(`(?i)^(?:\S+: )?(?:failed|unable|cannot|can't|could not|couldn't|error)\b`)
+	wait         = regexp.MustCompile(`(?i)\b(?:waiting (?:for|on|to)|retry|retrying|trying again)\b`)
+	// tolerance matches a complaint with which a program says that it carries on.
+	tolerance = regexp.MustCompile(`(?i)\b(?:skip(?:ping)?|ignor(?:ed|ing)|assuming|continuing|falling back|using default|deprecated|` +
+		`not recommended|not configured|will retry|retrying)\b`)
+	progress = regexp.MustCompile(`(?i)\b(?:start(?:ed|ing)?|serving|listening|success(?:ful(?:ly)?)?|ready|synced|loading)\b`)
+
+	// farewell matches what a program says while it ends, whatever the reason is.
+	farewell = regexp.MustCompile(`(?i)\b(?:shut(?:ting)? ?down|stopp(?:ing|ed)|closing|exiting|terminating)\b`)
+	// shutdownError matches errors that follow from a shutdown.
+	shutdownError = regexp.MustCompile(`(?i)context cancell?ed|shutting down|closed network connection|server (?:closed|stopped|has been stopped)|` +
+		`received signal|signal: terminated|finished without leader elect`)
+	// stopSignal matches what a program logs when it is told to stop.
+	stopSignal = regexp.MustCompile(`(?i)(?:received|processing|caught) signal|signal received|\bsig(?:term|int)\b`)
+
+	// timeout matches errors that only say that something has not happened in time.
+	timeout = regexp.MustCompile(`(?i)(?:deadline exceeded|waiting for the condition)$|leader ?election lost`)
+	// summary matches errors that only say that something else has failed.
+	summary = regexp.MustCompile(`(?i)exit (?:status|code) \d+$|^[^:]*(?:failed to start|start(?:up)? failed|errors (?:were )?found[\w ]*)[.!]*$`)
+	// abort matches the line with which Go reports that a library has ended the program.
+	abort       = regexp.MustCompile(`^SIG[A-Z]+: `)
+	missingFile = regexp.MustCompile(`(/\S+): no such file or directory$`)
+	// runtimeExit matches how k3s and RKE2 report the end of their child.
+	runtimeExit = regexp.MustCompile(`\bcontainerd exited: exit status \d+$`)
+
+	// podReference matches how the kubelet names a pod in a line without fields.
+	podReference = regexp.MustCompile(`[\w.-]+_[\w-]+\([0-9a-f-]{32,36}\)|\bpod "[^"]+" \(UID: `)
+	// variable matches what differs between repetitions of an error: words with digits, and names of pods.
+	variable = regexp.MustCompile(`[\w.-]*[\d-][\w.-]*`)
+)
+
+// pattern is the same for all repetitions of a record.
+func (r *record) pattern() string { return variable.ReplaceAllString(r.text, "") }
+
+// isError reports whether a record complains of something other than a shutdown.
+func (r *record) isError() bool {
+	warnsOfError := r.level == warning && (r.hasError || complaint.MatchString(r.text))
+	return (r.level == failure || warnsOfError) && !r.isOfShutdown()
+}
+
+func (r *record) isOfShutdown() bool      { return shutdownError.MatchString(r.text) }
+func (r *record) beginsShutdown() bool    { return r.level == fatal || r.isSignal() || r.isOfShutdown() }
+func (r *record) isSignal() bool          { return stopSignal.MatchString(r.text) }
+func (r *record) beginsWithFailure() bool { return failureFirst.MatchString(r.text) }
+func (r *record) isAbort() bool           { return abort.MatchString(r.text) }
+func (r *record) blamesRuntime() bool     { return runtimeExit.MatchString(r.text) }
+func (r *record) isAboutPod() bool        { return r.pod != "" || podReference.MatchString(r.text) }
+func (r *record) isTolerated() bool       { return !r.isPlain && tolerance.MatchString(r.text) }
+
+// waits reports whether a record says that the program waits, or tries again. Most lines are asked, so it first looks
+// for parts of the words, which is much faster.
+func (r *record) waits() bool {
+	mayWait := strings.Contains(r.text, "aiting ") || strings.Contains(r.text, "etry") || strings.Contains(r.text, " again")
+	return mayWait && wait.MatchString(r.text)
+}
+
+// isComplaint reports whether a record is an error that can end a program.
+func (r *record) isComplaint() bool { return r.isError() && !r.isTolerated() && !r.isAboutPod() }
+
+// isGoodbye reports whether a record belongs to the end of a program, and does not say why it ends.
+func (r *record) isGoodbye() bool {
+	saysFarewell := !r.isError() && farewell.MatchString(r.text)
+	return saysFarewell || r.isOfShutdown()
+}
+
+// showsProgress reports whether a record says that the program does its work.
+func (r *record) showsProgress() bool {
+	return r.level == info && progress.MatchString(r.text) && !farewell.MatchString(r.text) && !complaint.MatchString(r.text)
+}
+
+// isBareWait reports whether a record says that the program waits, but not why.
+func (r *record) isBareWait() bool {
+	return r.waits() && !r.isError() && !complaint.MatchString(r.text)
+}
+
+// sumsUp reports whether a record says that the program has failed, but not why. A timeout with an address says who is silent.
+func (r *record) sumsUp() bool {
+	isBareTimeout := timeout.MatchString(r.text) && !strings.Contains(r.text, "://")
+	return r.text == "" || isBareTimeout || summary.MatchString(r.text)
+}
+
+func (r *record) givesReason() bool { return !r.sumsUp() && !r.isBareWait() && !r.blamesRuntime() }
