@@ -190,6 +190,7 @@ func (a *Agent) createParts() {
 	a.watch.DisabledChecks = a.schedule.DisabledChecks
 	a.inventory = inventory.New(inventory.Config{
 		Files: a.cfg.Paths, File: filepath.Join(a.cfg.StoragePath, "inventory.json"), Logger: a.cfg.Logger, StopTimeout: stopTimeout / 2,
+		Onsets: a.watch.Onsets,
 	})
 	a.watch.OnNewCause = a.inventory.ScanSoon
 	a.history = history.New(a.historyConfig())

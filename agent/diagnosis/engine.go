@@ -44,6 +44,11 @@ func New(kinds []*fault.Kind) *Engine {
 // it, and s.Unexplained. It raises s.Status to the worst of them. An Engine that
 // diagnoses the same cluster again and again knows what is recovering.
 func (e *Engine) Diagnose(s *Status) {
+	saved := s.savedHints()
+	e.diagnose(s, func(g *Group) Hints { return saved[g.ID] })
+}
+
+func (e *Engine) diagnose(s *Status, hintsOf func(*Group) Hints) {
 	s.CompleteLegacy()
 	e.recallEffects(s)
 	if s.Away == nil {
@@ -54,14 +59,13 @@ func (e *Engine) Diagnose(s *Status) {
 	c.linkCauses()
 	c.judgeNodes(s)
 
-	hints := s.savedHints()
 	histories := s.savedHistories()
 	s.Causes = []Cause{}
 	s.Unexplained = []Group{}
 	for _, g := range c.groupProblems() {
 		s.Status = health.Worse(s.Status, g.worst)
 		c.addTopUsers(&g)
-		g.Hints = hints[g.ID]
+		g.Hints = hintsOf(&g)
 		g.addNumbers(&s.Partition)
 		e.rememberEffects(g.ID, g.Effects, s.Time)
 		decision := c.judge(&g)

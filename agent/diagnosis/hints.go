@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 
 // Hints are changes and differences that may explain a problem. They are shown, and decide no cause.
 type Hints struct {
-	Changes     []ChangeHint     `json:"changes,omitempty"`     // what was changed shortly before, the nearest first
+	Changes     []ChangeHint     `json:"changes,omitempty"`     // what differs from the last good state, the nearest first
 	Differences []DifferenceHint `json:"differences,omitempty"` // what all failing nodes have, and no healthy one
 }
 
@@ -20,6 +21,19 @@ type ChangeHint struct {
 	change.Change
 	Nodes         []string `json:"nodes"`          // the nodes that had this change
 	SecondsBefore float64  `json:"seconds_before"` // how long before the problem; negative if it was noticed later
+	// AtRestart is true if the change was made earlier, and has taken effect only when its program was started again.
+	AtRestart bool      `json:"at_restart,omitempty"`
+	Restart   time.Time `json:"restart,omitzero"` // when that was, if it is known
+}
+
+func newChangeHint(t *change.Trial, node string, began time.Time) ChangeHint {
+	before := began.Sub(t.Time)
+	hint := ChangeHint{Change: t.Change, Nodes: []string{node}, SecondsBefore: math.Round(before.Seconds())}
+	hint.AtRestart = t.ReadAtStart && before > change.TrialTime+change.LateGrace
+	if hint.AtRestart && t.AtRestart.Contains(began, change.LateGrace) {
+		hint.Restart = t.Restart
+	}
+	return hint
 }
 
 // DifferenceHint is what sets the nodes of a problem apart.
@@ -59,16 +73,22 @@ func (c ChangeHint) Text() string {
 	} else if !c.Noticed {
 		when = "just before the problem"
 	}
+	if c.AtRestart {
+		when += ", in effect since the restart"
+	}
+	if !c.Restart.IsZero() {
+		when += " at " + c.Restart.UTC().Format("15:04") + " UTC"
+	}
 	return fmt.Sprintf("%s on %s (%s), %s", c.Title(), text.List(c.Nodes, 2), c.What, when)
 }
 
 // Text says what only the failing nodes have. It has no label.
 func (d DifferenceHint) Text() string {
-	sentence := fmt.Sprintf("%s is %s; the %d healthy nodes have %s", d.Title(), d.Value, d.Healthy, d.Usual)
+	value := d.Value
 	if d.Before != "" {
-		sentence += ". It was " + d.Before + " until " + d.Since.UTC().Format("15:04") + " UTC"
+		value += " since " + d.Since.UTC().Format("15:04") + " UTC"
 	}
-	return sentence
+	return fmt.Sprintf("%s is %s; the usual value on the %d healthy nodes is %s", d.Title(), value, d.Healthy, d.Usual)
 }
 
 // Count is the number of hints.

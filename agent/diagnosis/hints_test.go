@@ -45,49 +45,65 @@ func replayedHints(t *testing.T, v clusterview.View) string {
 		t.Fatal(err)
 	}
 	diagnosis.New(collectors.Faults()).Diagnose(&s)
-	if len(s.Causes) == 0 {
-		return strings.Join(s.Unexplained[0].Hints.Lines(), "\n")
+	groups := s.Unexplained
+	if len(s.Causes) > 0 {
+		groups = []diagnosis.Group{s.Causes[0].Group}
 	}
-	return strings.Join(s.Causes[0].Hints.Lines(), "\n")
+	var lines []string
+	for _, c := range groups[0].Hints.Changes {
+		lines = append(lines, c.Text())
+	}
+	for _, d := range groups[0].Hints.Differences {
+		lines = append(lines, d.Text())
+	}
+	return strings.Join(lines, "\n")
 }
 
+// The tests of package inventory say when a change is on trial. These say which problems it concerns.
 func TestChangeHints(t *testing.T) {
 	kubelet := health.Result{Check: "kubelet"}
-	unit := health.Result{Check: "system", Breaks: []fault.Name{fault.Kubelet}}
+	unit := health.Result{Check: "system", Form: fault.FailedService, Breaks: []fault.Name{fault.Kubelet}}
 	pod := health.Result{Check: "pods", Subject: "kube-system/kube-scheduler-n00", Form: fault.NeverRan}
 	tokens := health.Result{Check: "apiserver", Fault: fault.Tokens}
+	dns := health.Result{Check: "dns"}
 	const config = "kubelet-file /config.yaml"
 	for _, c := range []struct {
 		name       string
 		problem    health.Result
+		failing    int
 		subject    string
 		node       int
-		before     time.Duration
 		clockError time.Duration
 		isShown    bool
 	}{
-		{"manifest", health.Result{Check: "apiserver"}, "manifest /kube-apiserver.yaml", 0, 4 * time.Second, 0, true},
-		{"copy of a manifest", pod, "manifest /kube-scheduler.yaml.bak", 0, 4 * time.Second, 0, true},
-		{"copy with another name", pod, "manifest /backup.yaml", 0, 4 * time.Second, 0, true},
-		{"key on another node", tokens, "credential /sa.key", 1, 4 * time.Second, 0, true},
-		{"service that exits", unit, config, 0, 4 * time.Second, 0, true},
-		{"wrong clock", kubelet, config, 0, 4 * time.Second, -5 * time.Hour, true},
-		{"long before", kubelet, config, 0, time.Hour, 0, false},
-		{"attempt to repair", kubelet, config, 0, -20 * time.Second, 0, false},
-		{"healthy node", kubelet, config, 1, 4 * time.Second, 0, false},
-		{"kubeconfig of another component", kubelet, "credential /scheduler.conf", 0, 4 * time.Second, 0, false},
-		{"other component", kubelet, "manifest /kube-scheduler.yaml", 0, 4 * time.Second, 0, false},
+		{"manifest", health.Result{Check: "apiserver"}, 1, "manifest /kube-apiserver.yaml", 0, 0, true},
+		{"manifest of a server that works", health.Result{Check: "apiserver"}, 1, "manifest /kube-apiserver.yaml", 1, 0, false},
+		{"copy of a manifest", pod, 1, "manifest /kube-scheduler.yaml.bak", 0, 0, true},
+		{"copy with another name", pod, 1, "manifest /backup.yaml", 0, 0, true},
+		{"key on another node", tokens, 1, "credential /sa.key", 1, 0, true},
+		{"service that exits", unit, 1, config, 0, 0, true},
+		{"sysctl beside a service that exits", unit, 1, "sysctl net.ipv4.ip_forward", 0, 0, false},
+		{"wrong clock", kubelet, 1, config, 0, -5 * time.Hour, true},
+		{"healthy node", kubelet, 1, config, 1, 0, false},
+		{"kubeconfig of another component", kubelet, 1, "credential /scheduler.conf", 0, 0, false},
+		{"other component", kubelet, 1, "manifest /kube-scheduler.yaml", 0, 0, false},
+		{"one node has the change, and only it fails", dns, 1, "sysctl net.ipv4.ip_forward", 0, 0, true},
+		{"one node has the change, and all fail", dns, 3, "sysctl net.ipv4.ip_forward", 0, 0, false},
+		{"one node has the server, and all fail", dns, 3, "configmap kube-system/coredns/config/Corefile", 0, 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := failingCluster(3, 1, c.problem)
+			v := failingCluster(3, c.failing, c.problem)
 			onNode := v.Nodes[0].Snapshot.Results[0]
 			onNode.Since = onNode.Since.Add(c.clockError)
-			made := change.Change{Key: change.ParseKey(c.subject), Time: onNode.Since.Add(-c.before), What: "edited"}
+			made := change.Change{Key: change.ParseKey(c.subject), Time: onNode.Since.Add(-4 * time.Second), What: "edited"}
 			giveFacts(v.Nodes[0], change.ClockReference([]health.Result{onNode})...)
-			giveFacts(v.Nodes[c.node], made.Fact(), health.Fact{Name: "change", Subject: made.Fact().Subject + "0", Value: "{"})
+			for _, effect := range made.Effects() {
+				trial := change.Trial{Change: made, Thing: effect.Thing, AtOnce: change.Period{From: made.Time, To: made.Time.Add(change.TrialTime)}}
+				giveFacts(v.Nodes[c.node], trial.Fact(), health.Fact{Name: health.ChangeOnTrial, Subject: "0", Value: "{"})
+			}
 			want := ""
 			if c.isShown {
-				want = fmt.Sprintf("Changed 4 s before on n%02d: %s (edited)", c.node, made.Name)
+				want = fmt.Sprintf("%s on n%02d (edited), 4 s before the problem", made.Title(), c.node)
 			}
 			if got := replayedHints(t, v); got != want {
 				t.Errorf("got %q, want %q", got, want)
@@ -102,8 +118,8 @@ func TestDifferenceHints(t *testing.T) {
 		nodes, failing, withNew int
 		want                    string
 	}{
-		{"upgrade", "version runtime", 17, 5, 5, "These 5 nodes, and none of the 12 healthy ones, have runtime 2.1 (since 08:14 UTC; before: 2.0)"},
-		{"one of many", "machine kernel", 30, 1, 1, "This node, and none of the 29 healthy ones, has kernel 2.1 (since 08:14 UTC; before: 2.0)"},
+		{"upgrade", "version runtime", 17, 5, 5, "runtime is 2.1 since 08:14 UTC; the usual value on the 12 healthy nodes is 2.0"},
+		{"one of many", "machine kernel", 30, 1, 1, "kernel is 2.1 since 08:14 UTC; the usual value on the 29 healthy nodes is 2.0"},
 		{"chance", "version runtime", 3, 1, 1, ""},
 		{"a healthy node has it", "version runtime", 17, 5, 6, ""},
 		{"a failing node lacks it", "version runtime", 17, 5, 4, ""},

@@ -13,134 +13,186 @@ import (
 )
 
 const (
-	// directWindow is how long before a problem a change of the failing thing counts.
-	directWindow = 30 * time.Minute
-	// indirectWindow is the same for what that thing uses, and for other nodes.
-	indirectWindow = 3 * time.Minute
-	// noticeDelay is how long a node may take to notice a change that has no time of its own.
-	noticeDelay = 75 * time.Second
-	// timeError is by how much the times of a change and of a problem may be off.
-	timeError = 2 * time.Second
-
 	maxHintedGroups    = 10
 	maxChangeHints     = 3
 	maxDifferenceHints = 2
 )
 
-// addHints adds changes and differences to the first groups of a diagnosed status.
-func (e *Engine) addHints(s *Status, v *clusterview.View) {
-	roots := slices.DeleteFunc(s.roots(), func(g *Group) bool { return g.Followed != "" || g.Status == health.Unknown })
-	for _, g := range roots[:min(len(roots), maxHintedGroups)] {
-		search := e.newHintSearch(g)
-		g.Hints = Hints{Changes: search.changes(v)}
-		if !g.ClusterWide {
-			g.Hints.Differences = search.differences(v)
+// hintFinder finds the hints of the first groups of one diagnosis.
+type hintFinder struct {
+	view   *clusterview.View
+	trials map[string][]change.Trial // by node; decoded when a group needs them
+	groups int
+}
+
+func newHintFinder(v *clusterview.View) *hintFinder {
+	return &hintFinder{view: v, trials: map[string][]change.Trial{}}
+}
+
+func (f *hintFinder) hintsOf(g *Group) (hints Hints) {
+	if g.Followed != "" || g.Status == health.Unknown || f.groups == maxHintedGroups {
+		return hints
+	}
+	f.groups++
+	search := newHintSearch(g)
+	var all []ChangeHint
+	for i := range f.view.Nodes {
+		if n := &f.view.Nodes[i]; search.isFailing(n.Name) || search.isOfCluster() {
+			all = append(all, search.changesOn(n.Name, f.trialsOf(n))...)
 		}
 	}
+	hints.Changes = search.bestOf(all)
+	if !g.ClusterWide {
+		hints.Differences = search.differences(f.view)
+	}
+	return hints
+}
+
+func (f *hintFinder) trialsOf(n *clusterview.Node) []change.Trial {
+	if _, isDecoded := f.trials[n.Name]; !isDecoded {
+		f.trials[n.Name] = change.TrialsOf(n)
+	}
+	return f.trials[n.Name]
 }
 
 // hintSearch finds the hints of one group.
 type hintSearch struct {
-	group *Group
-	own   []fault.Thing        // that change its faults, and those of the programs that it is about
-	near  []fault.Thing        // these, and the things that change what they use or blame
-	began map[string]time.Time // by failing node
+	group    *Group
+	first    *problem
+	programs []fault.Thing        // the setup of the programs that fail
+	things   []fault.Thing        // these, and all else whose change may cause the fault
+	began    map[string]time.Time // by failing node
+	exited   map[string]bool      // the failing nodes on which a program has exited with an error
 }
 
-func (e *Engine) newHintSearch(g *Group) *hintSearch {
+func newHintSearch(g *Group) *hintSearch {
 	first := g.problems[0]
-	own := []fault.Name{first.fault.Name, first.component, first.mainPart}
-	if first.fault.OfPrograms {
-		own = append(own, first.Breaks...)
-	}
-	near := slices.Concat(own, first.Breaks)
-	for _, use := range first.fault.Needs() {
-		near = append(near, use.Fault)
-	}
-	for _, suspect := range first.Blames {
-		near = append(near, suspect.Fault)
-	}
-	h := &hintSearch{group: g, own: e.changedBy(own), near: e.changedBy(near), began: map[string]time.Time{}}
-	for _, p := range g.problems {
+	h := &hintSearch{group: g, first: first, began: map[string]time.Time{}, exited: map[string]bool{}}
+	for _, p := range g.problemsAndMembers() {
 		if began, isKnown := h.began[p.site]; !isKnown || p.Start().Before(began) {
 			h.began[p.site] = p.Start()
 		}
+		hasFatalError := p.Log != nil && p.Log.Fatal
+		h.exited[p.site] = h.exited[p.site] || hasFatalError || p.Form == fault.Crashes
+	}
+
+	programs := []fault.Name{first.fault.Name, first.component, first.mainPart}
+	if first.fault.OfPrograms {
+		programs = append(programs, first.Breaks...)
+	}
+	if first.isQuorum {
+		programs = append(programs, fault.Etcd)
+	}
+	h.programs = fault.SetupsOf(programs)
+	h.things = append([]fault.Thing{fault.Machine}, h.programs...)
+	if first.Form != fault.FailedService { // a unit fails for the reasons of its program
+		h.things = append(h.things, first.fault.ChangedBy...)
+	}
+	for _, suspect := range first.StatedBlames() {
+		h.things = append(h.things, fault.SetupOf(suspect.Fault))
 	}
 	return h
 }
 
-// changedBy returns the things whose changes may cause one of the faults.
-func (e *Engine) changedBy(names []fault.Name) (things []fault.Thing) {
-	for _, name := range names {
-		if f := e.faults[name]; f != nil {
-			things = append(things, f.ChangedBy...)
+// problemsAndMembers returns the problems of g. A lost quorum also has those of the members that are down.
+func (g *Group) problemsAndMembers() []*problem {
+	all := slices.Clone(g.problems)
+	for i := range g.Effects {
+		effect := g.Effects[i].problems
+		if g.problems[0].isQuorum && effect[0].fault.Name == fault.Etcd {
+			all = append(all, effect...)
 		}
 	}
-	return things
+	return all
 }
 
-func (h *hintSearch) concerns(key change.Key) bool {
-	return key.Concerns(h.own) || key.IsOfPod(h.group.problems[0].Subject, h.group.problems[0].Node)
+func (h *hintSearch) isFailing(node string) bool {
+	_, isFailing := h.began[node]
+	return isFailing
 }
 
-// changes returns the nearest changes. The same one on several nodes is one hint.
-func (h *hintSearch) changes(v *clusterview.View) (hints []ChangeHint) {
-	var all []ChangeHint
-	for i := range v.Nodes {
-		all = append(all, h.changesOn(&v.Nodes[i])...)
+// isOfCluster reports whether the fault is that of something which serves all nodes, wherever it runs.
+func (h *hintSearch) isOfCluster() bool {
+	isSharedByNodes := h.first.fault.Shared && len(h.began) > 1
+	return h.group.ClusterWide || h.first.fault.Global || isSharedByNodes
+}
+
+// isSubject reports whether the problem is about the thing itself, or about its pod.
+func (h *hintSearch) isSubject(key change.Key) bool {
+	return key.Name == h.first.Subject || key.IsOfPod(h.first.Subject, h.first.Node)
+}
+
+func (h *hintSearch) concerns(key change.Key) bool { return key.Concerns(h.things) || h.isSubject(key) }
+
+// changesOn returns the changes of a node that had not been seen to work when the problem began.
+func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []ChangeHint) {
+	began, isFailing := h.began[node]
+	if !isFailing {
+		began = h.group.Since
 	}
+	for i := range trials {
+		t := &trials[i]
+		isOwn := slices.Contains(h.programs, t.Thing) || h.isSubject(t.Key)
+		isRelated := isOwn || slices.Contains(h.things, t.Thing)
+		reaches := isFailing || t.AffectsCluster()
+		isListed := slices.ContainsFunc(hints, func(c ChangeHint) bool { return c.Key == t.Key })
+		if !isRelated || !reaches || isListed {
+			continue
+		}
+		// A program that exits with an error has been started, and has read its files.
+		exitsWithIt := isOwn && h.exited[node] && t.WaitsForRestartAt(began)
+		if exitsWithIt || h.beganDuring(t, began) {
+			hints = append(hints, newChangeHint(t, node, began))
+		}
+	}
+	// Credentials are renewed in bulk and by routine, so any other change is the more likely reason.
+	isCredential := func(c ChangeHint) bool { return c.Kind == change.Credential }
+	if others := slices.DeleteFunc(slices.Clone(hints), isCredential); len(others) > 0 {
+		return others
+	}
+	return hints
+}
+
+// beganDuring reports whether the problem began after a change had taken effect, and before it had been seen to work.
+func (h *hintSearch) beganDuring(t *change.Trial, began time.Time) bool {
+	kind := h.first.fault
+	var grace time.Duration
+	isFoundLate := kind.Late || kind.Global || kind.ClusterWide || h.first.Node != h.first.site
+	if isFoundLate && !h.first.Form.IsUnanswered() && !fault.NeedsNewPod(kind.Name, h.first.Form) {
+		grace = change.LateGrace
+	}
+	if fault.NeedsNewPod(kind.Name, h.first.Form) && t.AtPodStart.Contains(began, 0) {
+		return true
+	}
+	return t.AtOnce.Contains(began, grace) || t.AtRestart.Contains(began, grace)
+}
+
+// bestOf returns the nearest changes. The same one on several nodes is one hint.
+func (h *hintSearch) bestOf(all []ChangeHint) (hints []ChangeHint) {
 	slices.SortStableFunc(all, func(a, b ChangeHint) int { return cmp.Compare(math.Abs(a.SecondsBefore), math.Abs(b.SecondsBefore)) })
+	type edit struct {
+		key  change.Key
+		what string
+	}
+	index := map[edit]int{}
 	for _, c := range all {
-		same := slices.IndexFunc(hints, func(other ChangeHint) bool { return other.Key == c.Key && other.What == c.What })
-		if same >= 0 {
-			hints[same].Nodes = append(hints[same].Nodes, c.Nodes...)
-		} else if len(hints) < maxChangeHints {
+		if i, isListed := index[edit{c.Key, c.What}]; isListed {
+			hints[i].Nodes = append(hints[i].Nodes, c.Nodes...)
+		} else {
+			index[edit{c.Key, c.What}] = len(hints)
 			hints = append(hints, c)
 		}
 	}
+	// If many nodes miss the same service, what only some of them have changed for themselves is not the reason.
+	hints = slices.DeleteFunc(hints, func(c ChangeHint) bool {
+		isOfService := c.AffectsCluster() || c.Concerns(h.programs)
+		return h.first.fault.Shared && !isOfService && len(c.Nodes) < len(h.began)
+	})
+	hints = hints[:min(len(hints), maxChangeHints)]
 	for i := range hints {
 		slices.Sort(hints[i].Nodes)
 	}
 	return hints
-}
-
-// changesOn returns the last change of each thing before the problem. Later ones are attempts to repair it.
-func (h *hintSearch) changesOn(n *clusterview.Node) (hints []ChangeHint) {
-	began, isFailing := h.began[n.Name]
-	window := directWindow
-	if !isFailing {
-		began = h.group.Since
-		window = indirectWindow
-	}
-	for _, shared := range change.Of(n) {
-		before := began.Sub(shared.Time)
-		if before > window || before < -noticeDelay {
-			continue
-		}
-		c, isValid := shared.Decode()
-		if !isValid || !h.mayExplain(c, before, isFailing) {
-			continue
-		}
-		hint := ChangeHint{Change: c, Nodes: []string{n.Name}, SecondsBefore: math.Round(before.Seconds())}
-		earlier := slices.IndexFunc(hints, func(other ChangeHint) bool { return other.Key == c.Key })
-		if earlier < 0 {
-			hints = append(hints, hint)
-		} else if math.Abs(hint.SecondsBefore) <= hints[earlier].SecondsBefore {
-			hints[earlier] = hint
-		}
-	}
-	return hints
-}
-
-func (h *hintSearch) mayExplain(c change.Change, before time.Duration, isOnFailingNode bool) bool {
-	if before < -timeError && !c.Noticed {
-		return false
-	}
-	if isOnFailingNode && h.concerns(c.Key) {
-		return true
-	}
-	reaches := isOnFailingNode || c.AffectsCluster()
-	return reaches && before <= indirectWindow && c.Concerns(h.near)
 }
 
 func (h *hintSearch) differences(v *clusterview.View) (hints []DifferenceHint) {
@@ -164,12 +216,11 @@ func (h *hintSearch) differences(v *clusterview.View) (hints []DifferenceHint) {
 // splitNodes returns the failing nodes, and those that could have the same problem but do not. If only control
 // plane nodes fail, workers prove nothing.
 func (h *hintSearch) splitNodes(v *clusterview.View) (failing, healthy []clusterview.Node) {
-	first := h.group.problems[0]
+	first := h.first
 	hasProblem := func(r health.Result) bool { return r.Check == first.Check && r.Status != health.OK }
 	for _, n := range v.Nodes {
-		_, isFailing := h.began[n.Name]
 		isChecked := !first.reported || n.Runs(first.Check)
-		if isFailing {
+		if h.isFailing(n.Name) {
 			failing = append(failing, n)
 		} else if isChecked && n.Up && n.Snapshot != nil && !slices.ContainsFunc(n.Snapshot.Results, hasProblem) {
 			healthy = append(healthy, n)

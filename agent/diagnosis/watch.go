@@ -64,13 +64,21 @@ func (w *Watch) Status() Status {
 		if w.RestoreBegan != nil {
 			w.RestoreBegan(w.latest.Problems)
 		}
-		w.engine.Diagnose(&w.latest)
-		w.engine.addHints(&w.latest, &view)
+		w.engine.diagnose(&w.latest, newHintFinder(&view).hintsOf)
 		if w.OnNewCause != nil && hasNewCause(w.latest.Causes, earlier) {
 			w.OnNewCause()
 		}
 	}
 	return w.latest
+}
+
+// Onsets returns when the present problems of the cluster have begun.
+func (w *Watch) Onsets() (onsets []time.Time) {
+	problems := w.Status().Problems
+	for i := range problems {
+		onsets = append(onsets, problems[i].Start())
+	}
+	return onsets
 }
 
 func hasNewCause(causes, earlier []Cause) bool {

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -17,8 +19,10 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/base/beat"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 	"github.com/grapevine-mesh/grapevine/internal/base/savedfile"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
@@ -27,6 +31,8 @@ import (
 const (
 	interval    = time.Minute
 	minInterval = 3 * time.Second // while results change all the time
+	// restartInterval applies while a program whose files were changed may be restarting.
+	restartInterval = 10 * time.Second
 	// scanPatience is how long a new problem waits for the scan, so that other nodes get it with its change.
 	scanPatience = 250 * time.Millisecond
 )
@@ -36,6 +42,8 @@ type Config struct {
 	Files  nodefiles.Files
 	File   string // has the state for the next run
 	Logger log.Logger
+	// Onsets returns when the present problems of the cluster have begun; may be nil.
+	Onsets func() []time.Time
 	// StopTimeout is how long Run waits for a scan when the agent stops.
 	StopTimeout time.Duration
 }
@@ -50,6 +58,7 @@ type Tracker struct {
 
 	// These are used by one scan at a time.
 	state        *state // nil before the first
+	lastGood     *lastGoodFile
 	saveFailed   bool
 	skipped      skips    // by the last scan
 	firstSkipped []string // files that the log has named as beyond the limit
@@ -58,7 +67,8 @@ type Tracker struct {
 	reported   health.Facts // what checks know of the setup
 	problems   []problem
 	facts      health.Facts
-	lastChange time.Time              // zero: none is shared
+	lastChange time.Time // zero: none is shared
+	hasTrials  bool
 	missed     []*nodefiles.HangError // by the last scan
 	unfinished health.Facts           // while a scan takes too long
 }
@@ -66,6 +76,7 @@ type Tracker struct {
 type problem struct {
 	check, subject string
 	status         health.Status
+	form           fault.Form
 }
 
 // New returns a Tracker. It opens no file.
@@ -130,7 +141,7 @@ func (t *Tracker) Complete(s *health.Snapshot) {
 	var problems []problem
 	for i := range s.Results {
 		if r := &s.Results[i]; r.Status != health.OK {
-			problems = append(problems, problem{r.Check, r.Subject, r.Status})
+			problems = append(problems, problem{r.Check, r.Subject, r.Status, r.Form})
 		}
 	}
 	t.mu.Lock()
@@ -146,7 +157,7 @@ func (t *Tracker) Complete(s *health.Snapshot) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.Facts = slices.Concat(others, t.facts, t.unfinished, otherHangs(t.cfg.Files, t.missed))
-	if !t.lastChange.IsZero() {
+	if !t.lastChange.IsZero() || t.hasTrials {
 		s.Facts = append(s.Facts, change.ClockReference(s.Results)...)
 	}
 }
@@ -174,6 +185,7 @@ func (t *Tracker) Scan() {
 	defer t.watchScan()()
 	if t.state == nil {
 		t.state = t.load()
+		t.lastGood = loadLastGood(filepath.Join(filepath.Dir(t.cfg.File), "lastgood.json"), t.cfg.Logger, time.Now().UTC())
 	}
 	now := time.Now().UTC()
 	found := items{}
@@ -194,15 +206,40 @@ func (t *Tracker) Scan() {
 		skipped[hang.Path] = noResponse
 	}
 	isModified = t.state.noteSkipped(skipped, scanned) || isModified
-	t.share(append(t.state.setup(found), t.shareGaps(skipped)...), missed.All())
+	trials := t.followTrials(scanned, now)
+	t.share(append(t.state.setup(found), t.shareGaps(skipped)...), trials, missed.All())
+	t.lastGood.save()
 	if isModified || t.saveFailed {
 		t.save()
 	}
 }
 
-func (t *Tracker) share(facts health.Facts, missed []*nodefiles.HangError) {
+// followTrials takes in the edits that a scan has found, and returns the facts about what differs from the last good state.
+func (t *Tracker) followTrials(lastScan, now time.Time) health.Facts {
+	good := t.lastGood
+	o := &observation{now: now, lastScan: lastScan, watched: good.loaded}
+	for _, edit := range t.state.edits {
+		good.add(edit, t.state.Items[change.Subject(edit.Kind, edit.Name)], o)
+	}
+	if len(good.Trials) == 0 {
+		return nil
+	}
+	o.starts = t.cfg.Files.ProcessStarts(good.processes())
+	if t.cfg.Onsets != nil {
+		o.onsets = t.cfg.Onsets()
+	}
+	good.observe(o)
+	if slices.ContainsFunc(good.Trials, func(tr *trial) bool { return tr.mayBeRestarting(now) }) {
+		time.AfterFunc(restartInterval, t.ScanSoon)
+	}
+	return good.facts()
+}
+
+func (t *Tracker) share(facts, trials health.Facts, missed []*nodefiles.HangError) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	facts = append(facts, trials...)
+	t.hasTrials = len(trials) > 0
 	t.missed = missed
 	t.lastChange = time.Time{}
 	for _, c := range t.state.Changes {
@@ -216,14 +253,8 @@ func (t *Tracker) share(facts health.Facts, missed []*nodefiles.HangError) {
 }
 
 func (t *Tracker) load() *state {
-	var saved state
-	storage := nodefiles.Default()
-	storage.Patience = nodefiles.Forever // a new state would replace the saved one
-	content, err := storage.ReadUnchanged(t.cfg.File)
-	if err == nil {
-		err = json.Unmarshal(content, &saved)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	saved, err := readSaved[state](t.cfg.File)
+	if err != nil {
 		level.Warn(t.cfg.Logger).Log("msg", "changes from before this start are not known", "file", t.cfg.File, "err", err)
 	}
 	if err != nil || saved.Version != stateVersion || saved.Items == nil || saved.Repeats == nil {
@@ -231,6 +262,25 @@ func (t *Tracker) load() *state {
 	}
 	saved.maskSecrets()
 	return &saved
+}
+
+// readSaved returns the zero value if there is no such file. It waits for a disk that hangs, because a new state
+// would replace the saved one.
+func readSaved[T state | lastGood](file string) (saved T, _ error) {
+	info, err := os.Stat(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return saved, nil
+	case err != nil:
+		return saved, err
+	case !info.Mode().IsRegular():
+		return saved, errors.New("not a regular file")
+	}
+	content, err := limited.ReadFile(file, limited.StateFile)
+	if err == nil {
+		err = json.Unmarshal(content, &saved)
+	}
+	return saved, err
 }
 
 func (t *Tracker) save() {

@@ -1,5 +1,7 @@
 package fault
 
+import "slices"
+
 // Thing is a part of how a node is set up. A change of it may cause a fault.
 type Thing string
 
@@ -9,8 +11,9 @@ const (
 	// the faults that have no other thing name it.
 	Machine Thing = "machine"
 
-	Sysctls        Thing = "sysctls"
-	Addresses      Thing = "addresses" // of the network interfaces
+	Sysctls        Thing = "sysctls"       // of the network
+	KernelLimits   Thing = "kernel-limits" // the other sysctls
+	Addresses      Thing = "addresses"     // of the network interfaces
 	Taints         Thing = "taints"
 	ResolverFiles  Thing = "resolver-files"  // resolv.conf and hosts
 	InstallerFiles Thing = "installer-files" // such as config.yaml of k3s
@@ -40,4 +43,30 @@ func SetupOf(broken Name) Thing {
 		return RuntimeSetup
 	}
 	return Thing(broken)
+}
+
+// SetupsOf returns the setups of the programs without which these faults occur. An installer sets up the core programs.
+func SetupsOf(broken []Name) (things []Thing) {
+	for _, name := range broken {
+		if name != "" && name != Nothing {
+			things = append(things, SetupOf(name))
+		}
+		if slices.Contains([]Name{Etcd, APIServer, ControllerManager, Scheduler, Kubelet, CRI}, name) {
+			things = append(things, InstallerFiles)
+		}
+	}
+	return things
+}
+
+// StartsPods reports whether a part of the thing is used only when a pod starts.
+func (t Thing) StartsPods() bool {
+	return t == KubeletSetup || t == RuntimeSetup || t == NetworkPluginSetup || t == InstallerFiles
+}
+
+// NeedsNewPod reports whether a fault shows only when a pod starts.
+func NeedsNewPod(name Name, form Form) bool {
+	if name == CRI {
+		return form == NoPodImage || form == CgroupDriver || form == NoContainers
+	}
+	return name == PodStart || name == Registry
 }

@@ -67,24 +67,24 @@ func (k Key) Title() string {
 // Workload returns NAMESPACE/WORKLOAD of a ConfigMap.
 func (k Key) Workload() string { return path.Dir(path.Dir(k.Name)) }
 
-// Concerns reports whether a change can cause a fault that is changed by these things.
-func (k Key) Concerns(changedBy []fault.Thing) bool {
-	if k.Kind == Boot || k.Kind == Machine {
-		return true
-	}
-	return slices.ContainsFunc(k.things(), func(thing fault.Thing) bool { return slices.Contains(changedBy, thing) })
+// Concerns reports whether a change acts on one of the things.
+func (k Key) Concerns(things []fault.Thing) bool {
+	return slices.ContainsFunc(k.Effects(), func(e Effect) bool { return slices.Contains(things, e.Thing) })
 }
 
-// IsOfPod reports whether the thing is the image or the manifest of a pod, which is given as NAMESPACE/NAME.
+// IsOfPod reports whether the thing is an image, a ConfigMap or the manifest of a pod, which is given as NAMESPACE/NAME.
 func (k Key) IsOfPod(pod, node string) bool {
-	isPartOfPod := k.Kind == Image || k.Kind == Manifest
+	isPartOfPod := k.Kind == Image || k.Kind == Manifest || k.Kind == ConfigMap
 	return isPartOfPod && addon.Pod{Name: path.Base(pod), Node: node}.BelongsTo(k.program())
 }
 
 // AffectsCluster reports whether the thing can cause faults on other nodes.
 func (k Key) AffectsCluster() bool {
-	if k.Kind == Credential {
-		return slices.Contains([]string{"sa", "service", "ca", "apiserver"}, k.program())
+	switch k.Kind {
+	case Credential:
+		return k.signsTokens() || k.program() == "ca" || k.program() == "apiserver"
+	case Image, ConfigMap:
+		return addon.Named(k.program()).Provides == addon.DNS
 	}
 	return k.Kind == Taints || k.Kind == Manifest
 }
@@ -102,37 +102,4 @@ func (k Key) program() string {
 		return name[:end]
 	}
 	return name
-}
-
-// thingOfKind has the kinds whose names do not matter. The others are named after their program.
-var thingOfKind = map[Kind]fault.Thing{
-	Sysctl:        fault.Sysctls,
-	Addresses:     fault.Addresses,
-	Taints:        fault.Taints,
-	KubeletFile:   fault.KubeletSetup,
-	RuntimeFile:   fault.RuntimeSetup,
-	NetworkFile:   fault.NetworkPluginSetup,
-	ResolverFile:  fault.ResolverFiles,
-	InstallerFile: fault.InstallerFiles,
-	Credential:    fault.Credentials,
-}
-
-// things returns what the key is a part of.
-func (k Key) things() []fault.Thing {
-	owner := fault.Name(k.program())
-	isOfOneComponent := owner == fault.Scheduler || owner == fault.ControllerManager
-	if k.Kind == Credential && isOfOneComponent { // such as scheduler.conf
-		return []fault.Thing{fault.SetupOf(owner), fault.ComponentCredentials}
-	}
-	if thing, isListed := thingOfKind[k.Kind]; isListed {
-		return []fault.Thing{thing}
-	}
-	if k.program() == "runtime" {
-		return []fault.Thing{fault.RuntimeSetup}
-	}
-	broken := fault.BrokenBy(addon.Named(k.program()))
-	if k.Kind == Manifest && broken == fault.Nothing {
-		return []fault.Thing{fault.OtherManifests}
-	}
-	return []fault.Thing{fault.SetupOf(broken)}
 }

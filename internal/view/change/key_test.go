@@ -9,40 +9,42 @@ import (
 
 func TestWhatAChangeIsPartOf(t *testing.T) {
 	for subject, want := range map[string][]fault.Thing{
-		"sysctl net.ipv4.ip_forward":            {fault.Sysctls},
-		"addresses network interfaces":          {fault.Addresses},
-		"taints taints":                         {fault.Taints},
-		"resolver-file /etc/hosts":              {fault.ResolverFiles},
-		"installer-file /etc/k3s/config.yaml":   {fault.InstallerFiles},
-		"kubelet-file /etc/default/kubelet":     {fault.KubeletSetup},
-		"setting kubelet cgroupDriver":          {fault.KubeletSetup},
-		"runtime-file /etc/crio/crio.conf":      {fault.RuntimeSetup},
-		"version runtime":                       {fault.RuntimeSetup},
-		"version docker":                        {fault.RuntimeSetup},
-		"network-file /opt/cni/bin":             {fault.NetworkPluginSetup},
-		"image cilium/cilium-agent":             {fault.NetworkPluginSetup},
-		"image coredns/coredns":                 {fault.DNSSetup},
-		"image kube-proxy":                      {fault.ServiceProxySetup},
-		"program-file /etc/haproxy/haproxy.cfg": {fault.APIServerSetup},
-		"manifest /etcd.yaml.bak":               {fault.EtcdSetup},
-		"manifest /backup.yaml":                 {fault.OtherManifests},
-		"manifest /scheduler.yaml":              {fault.OtherManifests},
-		"credential /sa.key":                    {fault.Credentials},
-		"credential /scheduler.conf":            {fault.SchedulerSetup, fault.ComponentCredentials},
-		"credential /controller-manager.conf":   {fault.ControllerManagerSetup, fault.ComponentCredentials},
-		"image netdata":                         {fault.SetupOf(fault.Nothing)},
+		"sysctl net.ipv4.ip_forward":                               {fault.Sysctls},
+		"addresses network interfaces":                             {fault.Addresses},
+		"taints taints":                                            {fault.Taints},
+		"resolver-file /etc/hosts":                                 {fault.ResolverFiles},
+		"installer-file /etc/k3s/config.yaml":                      {fault.InstallerFiles},
+		"kubelet-file /etc/default/kubelet":                        {fault.KubeletSetup},
+		"setting kubelet cgroupDriver":                             {fault.KubeletSetup},
+		"runtime-file /etc/crio/crio.conf":                         {fault.RuntimeSetup},
+		"version runtime":                                          {fault.RuntimeSetup},
+		"version docker":                                           {fault.RuntimeSetup},
+		"network-file /opt/cni/bin":                                {fault.NetworkPluginSetup},
+		"image cilium/cilium-agent":                                {fault.NetworkPluginSetup},
+		"image coredns/coredns":                                    {fault.DNSSetup},
+		"image kube-proxy":                                         {fault.ServiceProxySetup},
+		"program-file /etc/haproxy/haproxy.cfg":                    {fault.APIServerSetup},
+		"manifest /etcd.yaml.bak":                                  {fault.EtcdSetup},
+		"manifest /backup.yaml":                                    {fault.OtherManifests},
+		"manifest /scheduler.yaml":                                 {fault.OtherManifests},
+		"credential /sa.key":                                       {fault.APIServerSetup, fault.ControllerManagerSetup},
+		"credential /scheduler.conf":                               {fault.SchedulerSetup},
+		"credential /controller-manager.conf":                      {fault.ControllerManagerSetup},
+		"credential /pki/etcd/peer.crt":                            {fault.EtcdSetup},
+		"credential /tls/etcd/client.crt":                          {fault.APIServerSetup},
+		"credential /apiserver-kubelet-client.crt":                 {fault.APIServerSetup},
+		"credential /agent/client-kubelet.crt":                     {fault.KubeletSetup},
+		"credential /admin.conf":                                   nil,
+		"resolver-file /etc/resolv.conf":                           {fault.ResolverFiles, fault.DNSSetup},
+		"configmap kube-flannel/kube-flannel-ds/cfg/net-conf.json": {fault.NetworkPluginSetup},
+		"image netdata":                                            {fault.SetupOf(fault.Nothing)},
 	} {
-		if got := ParseKey(subject).things(); !slices.Equal(got, want) {
-			t.Errorf("%s: got %q, want %q", subject, got, want)
+		var got []fault.Thing
+		for _, effect := range ParseKey(subject).Effects() {
+			got = append(got, effect.Thing)
 		}
-	}
-}
-
-// A fault that follows an earlier guide has no ChangedBy.
-func TestOnlyTheMachineConcernsEveryFault(t *testing.T) {
-	for subject, want := range map[string]bool{"boot machine": true, "machine kernel": true, "version kubelet": false} {
-		if got := ParseKey(subject).Concerns(nil); got != want {
-			t.Errorf("%s: got %v", subject, got)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", subject, got, want)
 		}
 	}
 }

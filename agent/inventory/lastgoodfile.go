@@ -1,0 +1,54 @@
+package inventory
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/savedfile"
+)
+
+const lastGoodVersion = 1
+
+// lastGoodFile keeps the last good state across restarts. Its file is written when the first thing changes.
+type lastGoodFile struct {
+	lastGood
+	path       string
+	logger     log.Logger
+	loaded     time.Time
+	saved      []byte
+	saveFailed bool
+}
+
+func loadLastGood(path string, logger log.Logger, now time.Time) *lastGoodFile {
+	f := &lastGoodFile{lastGood: lastGood{Version: lastGoodVersion}, path: path, logger: logger, loaded: now}
+	saved, err := readSaved[lastGood](path)
+	if err != nil {
+		level.Warn(logger).Log("msg", "changes from before this start will not be shown beside causes", "file", path, "err", err)
+	} else if saved.Version == lastGoodVersion {
+		f.Trials = slices.DeleteFunc(saved.Trials, func(t *trial) bool { return t == nil })
+	}
+	f.saved, _ = json.Marshal(f.lastGood) // its times were read from JSON
+	for _, t := range f.Trials {
+		t.resume(&observation{now: f.loaded, watched: f.loaded})
+	}
+	return f
+}
+
+// save writes the file if its content has changed.
+func (f *lastGoodFile) save() {
+	content, err := json.Marshal(f.lastGood)
+	if err == nil && !bytes.Equal(content, f.saved) {
+		err = savedfile.Replace(f.path, content)
+	}
+	if err == nil {
+		f.saved = content
+	} else if !f.saveFailed {
+		level.Warn(f.logger).Log("msg", "the next run may not know the last good state of this node", "err", err)
+	}
+	f.saveFailed = err != nil
+}
