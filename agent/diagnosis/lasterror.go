@@ -65,22 +65,22 @@ func (g *Group) Errors() []LastError {
 func (c *clusterState) addErrors(g *Group) {
 	var found []LastError
 	index := map[string]int{} // in found, by what errors have in common
-	for _, p := range g.faultyWithLog() {
+	for _, e := range g.errorsOfFaulty() {
 		// An address that is in the errors of all nodes is also the own address of one of them.
-		line := p.Log.Source + "\n" + p.Log.Text
-		keys := []string{withoutIDs(line), withoutIDs(c.withoutOwnNames(line, p.Node))}
+		line := e.Source + "\n" + e.Text
+		keys := []string{withoutIDs(line), withoutIDs(c.withoutOwnNames(line, e.Node))}
 		known := slices.IndexFunc(keys, func(key string) bool { _, isKnown := index[key]; return isKnown })
 		switch {
 		case known >= 0:
 			same := &found[index[keys[known]]]
-			same.Nodes = append(same.Nodes, p.Node)
+			same.Nodes = append(same.Nodes, e.Node)
 		case len(found) < maxErrors:
 			for _, key := range keys {
 				index[key] = len(found)
 			}
-			found = append(found, LastError{LogLine: *p.Log, Node: p.Node, Nodes: []string{p.Node}})
+			found = append(found, LastError{LogLine: e.LogLine, Node: e.Node, Nodes: []string{e.Node}})
 		default:
-			g.MoreLogsOn = append(g.MoreLogsOn, p.Node)
+			g.MoreLogsOn = append(g.MoreLogsOn, e.Node)
 		}
 	}
 	if len(found) == 0 {
@@ -92,6 +92,17 @@ func (c *clusterState) addErrors(g *Group) {
 	g.Log = &found[0]
 	g.OtherLogs = append(g.OtherLogs, found[1:]...)
 	g.MoreLogsOn = slices.Compact(slices.Sorted(slices.Values(g.MoreLogsOn)))
+}
+
+// errorsOfFaulty returns the lines of the nodes that others blame, and then those of the faulty nodes that report.
+func (g *Group) errorsOfFaulty() (all []LastError) {
+	for _, p := range g.problems {
+		all = append(all, p.BlamedLogs...)
+	}
+	for _, p := range g.faultyWithLog() {
+		all = append(all, *p.LastError())
+	}
+	return all
 }
 
 // faultyWithLog returns the problems that have a line from a node with the fault. The log of a node that only cannot

@@ -32,7 +32,7 @@ func TestSentencesDoNotDecide(t *testing.T) {
 			diagnosis.New(collectors.Faults()).Diagnose(got)
 			withoutTexts := cmp.Options{
 				cmpopts.IgnoreUnexported(diagnosis.Group{}),
-				cmpopts.IgnoreFields(diagnosis.Group{}, "Text", "Details", "Log"),
+				cmpopts.IgnoreFields(diagnosis.Group{}, "Text", "Details", "Log", "OtherLogs", "MoreLogsOn"),
 				cmpopts.IgnoreFields(diagnosis.Status{}, "Problems"),
 			}
 			if diff := cmp.Diff(want, got, withoutTexts); diff != "" {
