@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -47,7 +48,8 @@ func (c *checker) judgeWrite(r *check.Report, subject *check.Subject, s *fileSys
 		return
 	}
 	if wroteToDisk {
-		subject.Took(took, c.fsyncLimit(s), "takes %s to write and fsync 4 KiB: etcd recommends less than 0.01 s")
+		subject.Took(took, c.fsyncLimit(s), "takes %s to write and fsync 4 KiB: etcd recommends less than 0.01 s").
+			Fills(fault.DevicesBlank, strings.Join(s.devices, " "))
 	}
 }
 
@@ -67,7 +69,7 @@ func judgeError(subject *check.Subject, s *fileSystem, path string, err error) {
 	stuck, isStuck := errors.AsType[*blocking.Stuck](err)
 	switch {
 	case isStuck:
-		subject.Critical("does not respond: %s: %v", path, stuck)
+		subject.Critical("does not respond: %s: %v", path, stuck).Fills(fault.DevicesBlank, strings.Join(s.devices, " "))
 	case errors.Is(err, os.ErrPermission):
 		subject.Unknown("cannot be checked: %s: %v. The agent has to run as root", path, err)
 	case errors.Is(err, syscall.EROFS) && s.ReadOnly: // judgeReadOnly reports it
