@@ -49,8 +49,8 @@ type logSearch struct {
 	line    *health.LogLine
 }
 
-func newLogLines() *logLines {
-	return &logLines{find: lasterror.Find, outages: new(outages)}
+func newLogLines(outages *outages) *logLines {
+	return &logLines{find: lasterror.Find, outages: outages}
 }
 
 // addTo sets the log lines of the verdicts of a run.

@@ -43,7 +43,7 @@ type loop struct {
 
 // newLoopLocked returns a loop with a copy of the job: that of the record changes when settings do.
 func (s *Schedule) newLoopLocked(rec *record) *loop {
-	return &loop{schedule: s, record: rec, job: rec.Job, env: s.cfg.Env, logs: newLogLines(), runNow: make(chan struct{}, 1)}
+	return &loop{schedule: s, record: rec, job: rec.Job, env: s.cfg.Env, logs: newLogLines(&s.outages), runNow: make(chan struct{}, 1)}
 }
 
 // run returns when ctx has ended and the check has returned.

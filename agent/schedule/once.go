@@ -26,12 +26,20 @@ func RunOnce(ctx context.Context, env check.Env, jobs []Job) (results []health.R
 	var (
 		mu   sync.Mutex // guards results and off
 		runs sync.WaitGroup
+
+		known   outages
+		checked sync.WaitGroup // logs are read after all checks, whose problems tell which errors are only effects
 	)
-	for _, j := range expandGroups(jobs) {
+	jobs = expandGroups(jobs)
+	checked.Add(len(jobs))
+	for _, j := range jobs {
 		runs.Go(func() {
 			o, startErr := j.startAndExecute(ctx, env)
 			j.addServiceStates(ctx, o.Verdicts, &env)
-			newLogLines().addTo(ctx, o.Verdicts, &j, &env)
+			known.note(o.Verdicts, &j, true)
+			checked.Done()
+			checked.Wait()
+			newLogLines(&known).addTo(ctx, o.Verdicts, &j, &env)
 			mu.Lock()
 			defer mu.Unlock()
 			if errors.Is(startErr, check.ErrAbsent) {
