@@ -1,52 +1,88 @@
 package history
 
 import (
+	"cmp"
 	"database/sql"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"slices"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
+// sharedChanges is what a node has shared at one time.
+type sharedChanges struct {
+	changes []change.Shared
+	count   int       // of all that it has ever shared; 0 from version 0.3.0
+	since   time.Time // when it was last known to have no others
+}
+
 // recordChanges queues the changes that are new to this process. The file recognizes those that it has already.
 func (h *History) recordChanges(v clusterview.View) {
-	recorded := map[string][]change.Shared{}
+	recorded := map[string]sharedChanges{}
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
-		changes := change.Of(n)
-		if len(changes) == 0 {
+		before, isKnown := h.recordedChanges[n.Name]
+		if snapshot := cmp.Or(n.Snapshot, n.Last); snapshot == nil || snapshot.Facts == nil { // they have not arrived
+			if isKnown {
+				recorded[n.Name] = before
+			}
 			continue
 		}
-		recorded[n.Name] = changes
-		for _, shared := range changes {
-			if slices.ContainsFunc(h.recordedChanges[n.Name], func(old change.Shared) bool { return old.ID == shared.ID }) {
+		now := sharedChanges{change.Of(n), n.LastFacts(health.ChangeCount).About("").Int(), v.Time.Add(-max(0, n.Age))}
+		recorded[n.Name] = now
+		missed := now.count - before.count
+		for _, shared := range now.changes {
+			if slices.ContainsFunc(before.changes, shared.IsSame) {
 				continue
 			}
-			if c, isValid := shared.Decode(); isValid {
-				h.queue = append(h.queue, changeEvent(n.Name, shared.ID, c, v.Time))
+			if !slices.ContainsFunc(before.changes, func(old change.Shared) bool { return old.ID == shared.ID }) {
+				missed--
 			}
+			if r, isValid := shared.Record(); isValid {
+				h.queue = append(h.queue, changeEvent(n.Name, shared.ID, r, v.Time))
+			}
+		}
+		if isKnown && missed > 0 {
+			h.queue = append(h.queue, missedChanges(n.Name, missed, before.since, v.Time))
 		}
 	}
 	h.recordedChanges = recorded
 }
 
+// missedChanges says that a node has stopped sharing changes before they have reached this one.
+func missedChanges(node string, count int, from, to time.Time) Event {
+	e := missingEvent(from, to, fmt.Sprintf("this node has missed %s on %s: ask %[2]s", text.Plural(count, "change"), node))
+	e.Subject = changesSubject
+	e.Nodes = []string{node}
+	e.ID = node + " " + health.TimeValue(from)
+	return e
+}
+
 // changeEvent has an end, because earlier versions would take an event without one for a problem.
-func changeEvent(node, id string, c change.Change, now time.Time) Event {
+func changeEvent(node, id string, r change.Record, now time.Time) Event {
 	id = node + " " + id
-	at := slices.MinFunc([]time.Time{c.Time, now.UTC()}, time.Time.Compare)
-	at = at.Add(time.Duration(crc32.ChecksumIEEE([]byte(id))%1000) * time.Microsecond) // so that few need the same row
-	return Event{Span: diagnosis.Span{From: at, To: at}, Kind: Change, ID: id, Nodes: []string{node}, Subject: c.Name, Text: c.String()}
+	spread := time.Duration(crc32.ChecksumIEEE([]byte(id))%1000) * time.Microsecond // so that few need the same row
+	span := diagnosis.Span{From: earlier(r.First, now.UTC()).Add(spread), To: earlier(r.Time, now.UTC()).Add(spread)}
+	e := Event{Span: span, Kind: Change, ID: id, Nodes: []string{node}, Subject: r.Name, Text: r.String(), Thing: r.Kind, What: r.What, Upgrade: r.Upgrade}
+	if r.Repeats > 1 {
+		e.Repeats = r.Repeats
+		e.Text += fmt.Sprintf(", the last of %d changes in %s", r.Repeats, text.Duration(r.Time.Sub(r.First)))
+	}
+	return e
 }
 
 // rowOf returns the key of an event in the file. Changes get their times from other nodes, so another event may
 // have begun at the same time.
 func rowOf(tx *sql.Tx, e *Event) (int64, error) {
 	began := e.From.UnixMicro()
-	if e.Kind != Change {
+	if e.Kind != Change && !e.LacksChanges() {
 		return began, nil
 	}
 	for ; ; began++ {
@@ -59,29 +95,4 @@ func rowOf(tx *sql.Tx, e *Event) (int64, error) {
 			return 0, err
 		}
 	}
-}
-
-// rolloutPause is how long a rollout may take from one node to the next.
-const rolloutPause = 15 * time.Minute
-
-// Changes returns the changes among events, the oldest first. The same one on one node after the other is one event.
-func Changes(events []Event) (changes []Event) {
-	isSeen := map[string]bool{} // by ID; that of a node with a wrong clock may be stored twice
-	latest := map[string]int{}  // by text
-	for _, e := range events {
-		if e.Kind != Change || len(e.Nodes) != 1 || isSeen[e.ID] {
-			continue
-		}
-		isSeen[e.ID] = true
-		i, isKnown := latest[e.Text]
-		if isKnown && e.From.Sub(changes[i].To) <= rolloutPause && !slices.Contains(changes[i].Nodes, e.Nodes[0]) {
-			changes[i].Nodes = append(changes[i].Nodes, e.Nodes[0])
-			changes[i].To = e.To
-			continue
-		}
-		latest[e.Text] = len(changes)
-		e.Nodes = slices.Clone(e.Nodes)
-		changes = append(changes, e)
-	}
-	return changes
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // Kinds of events. Earlier versions ignore those that they do not know, if they have an end.
@@ -36,6 +37,10 @@ type Event struct {
 	Summary        string               `json:"summary,omitempty"`   // the text without its details
 	Log            *diagnosis.LastError `json:"log,omitempty"`       // the first line of a log that has said why
 	Hints          diagnosis.Hints      `json:"hints,omitzero"`      // changes and differences that may explain it
+	Thing          change.Kind          `json:"thing,omitempty"`     // of a change: the kind of its subject, such as manifest or credential
+	What           string               `json:"what,omitempty"`      // of a change: how its subject has changed
+	Upgrade        string               `json:"upgrade,omitempty"`   // of a change of a version: the old and the new one
+	Repeats        int                  `json:"repeats,omitempty"`   // of a change: how many it stands for. The text has the last, which was made at the end
 	LastKnown      time.Time            `json:"last_known,omitzero"` // when the nodes last reported it, if they are silent now: it may be over
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/base/beat"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
-	"github.com/grapevine-mesh/grapevine/internal/view/change"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
@@ -50,7 +49,7 @@ type History struct {
 	file     *eventFile // used by Run and writeBatches, one after the other
 	queue    []Event    // to be written; only used by Run
 	// recordedChanges has what each node has shared last; only used by Run.
-	recordedChanges map[string][]change.Shared
+	recordedChanges map[string]sharedChanges
 	// readDamage is set when reading finds the file damaged. Writing may still succeed.
 	readDamage atomic.Bool
 	// writingSince is when the first attempt to write the current batch began; nil: there is none.

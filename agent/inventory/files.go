@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
+	"maps"
 	"path"
 	"slices"
 	"syscall"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/base/limited"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
@@ -56,11 +56,58 @@ func filePatterns(files nodefiles.Files) map[change.Kind][]string {
 	return patterns
 }
 
+// settleTime is how old a change has to be for its file not to count as half-written, or as briefly missing.
+var settleTime = time.Second
+
+// pause is replaced by tests.
+var pause = time.Sleep
+
+// maxWaits is how often a scan waits for that, because a file may be written all the time.
+const maxWaits = 2
+
 // addFiles adds the files that can be read. It opens only those that were written since they became known.
 // It returns the first skipped file of each kind that has too many.
 func (found items) addFiles(files nodefiles.Files, known items, skipped skips) (firstSkipped []string) {
+	for waits := 0; ; waits++ {
+		read := items{}
+		clear(skipped)
+		firstSkipped = read.addWatched(files, known, skipped)
+		read.addPrograms(files)
+		read.addConfigMaps(files, known, skipped)
+		age := time.Since(read.lastChange(files, known))
+		if age.Abs() >= settleTime || waits == maxWaits {
+			maps.Copy(found, read)
+			return firstSkipped
+		}
+		pause(settleTime - max(0, age))
+	}
+}
+
+// lastChange returns when the last of the known files was changed or removed, or a new one was written.
+func (found items) lastChange(files nodefiles.Files, known items) (last time.Time) {
+	if len(known) == 0 {
+		return last
+	}
+	for subject, it := range found {
+		if it.Digest != known[subject].Digest && it.Changed.After(last) {
+			last = it.Changed
+		}
+	}
+	for subject := range known {
+		name := change.ParseKey(subject).Name
+		if _, isFound := found[subject]; isFound || !path.IsAbs(name) {
+			continue
+		}
+		if at, isRemoved := removalTime(files, name); isRemoved && at.After(last) {
+			last = at
+		}
+	}
+	return last
+}
+
+func (found items) addWatched(files nodefiles.Files, known items, skipped skips) (firstSkipped []string) {
 	for kind, patterns := range filePatterns(files) {
-		names := files.Glob(sortedSet(patterns)...)
+		names := sortedSet(files.Glob(sortedSet(patterns)...))
 		if len(names) > maxFiles {
 			firstSkipped = append(firstSkipped, names[maxFiles])
 			skipped[path.Dir(names[maxFiles])] = tooMany
@@ -88,9 +135,11 @@ func readFile(files nodefiles.Files, key change.Key, known item) (item, error) {
 		return item{}, err
 	case info.IsDir() && key.Kind == change.NetworkFile:
 		return nodefiles.Use(files, key.Name, func(local string) (item, error) { return readPrograms(local, changeTime(info)) })
-	case key.Kind == change.Credential: // never opened
-		return item{Digest: stamp(info), Summary: "replaced", Changed: changeTime(info)}, nil
-	case changeTime(info).Equal(known.Changed):
+	case key.Kind == change.Credential:
+		return readCredential(files, key.Name, info, known)
+	}
+	written := stampOf(info)
+	if written.ID == known.Stamp {
 		return known, nil
 	}
 	raw, err := files.Read(key.Name)
@@ -98,36 +147,75 @@ func readFile(files nodefiles.Files, key change.Key, known item) (item, error) {
 		return item{}, err
 	}
 	content := string(raw)
-	settings, err := parseSettings(key, content)
-	file := item{Digest: digest(content), Summary: "edited", Settings: settings, Changed: changeTime(info)}
-	file.Large = errors.Is(err, limited.ErrTooComplex)
-	file.Invalid = err != nil && !file.Large
+	file := configItem(key, content)
+	file.Raw = digest(content)
+	file.Stamp = written.ID
+	file.Changed = written.Time
 	if key.Kind == change.KubeletFile || key.Kind == change.RuntimeFile {
 		file.Checksum = checksum(content)
+		file.Common = commonChecksum(key.Name, content, ownNames(files))
 	}
 	return file, nil
 }
 
-// readPrograms makes one item of a directory, because an upgrade replaces dozens of programs.
-func readPrograms(directory string, changed time.Time) (item, error) {
-	entries, err := os.ReadDir(directory)
-	programs := item{Settings: map[string]setting{}, Changed: changed}
-	for _, entry := range entries[:min(len(entries), maxFiles)] {
-		info, err := entry.Info()
-		if err != nil {
-			continue
-		}
-		// Network plugins copy the same programs at each start, so the time does not count.
-		programs.Settings[entry.Name()] = setting{Noun: "program", Digest: fmt.Sprint(info.Size(), info.Mode())}
-		if changeTime(info).After(programs.Changed) {
-			programs.Changed = changeTime(info)
+// readCredential also reads a key again when its certificate has been written.
+func readCredential(files nodefiles.Files, name string, info fs.FileInfo, known item) (item, error) {
+	written := stampOf(info)
+	certificateName := certificateOf(name)
+	if certificateName != "" {
+		if other, err := files.Stat(certificateName); err == nil {
+			written = written.with(stampOf(other))
 		}
 	}
-	programs.Digest = digest(fmt.Sprint(programs.Settings))
-	return programs, err
+	if written.ID == known.Stamp {
+		return known, nil
+	}
+	content, err := files.Read(name)
+	if err != nil {
+		return item{}, err
+	}
+	var certificate []byte
+	if certificateName != "" {
+		certificate, _ = files.Read(certificateName) // not all keys have one
+	}
+	var it item
+	switch {
+	case digest(string(content)) == known.Issue.Digest && len(parseCertificates(certificate)) == 0:
+		it = known // even if it has expired meanwhile, or has lost its certificate
+	case certificateName != "":
+		it = keyItem(content, certificateName, certificate)
+	default:
+		it = credentialItem(name, content, isInDataDir(files, name), time.Now())
+	}
+	it.Raw = fmt.Sprint(info.ModTime().UnixNano(), info.Size())
+	it.Stamp = written.ID
+	it.Changed = written.Time
+	return it, nil
 }
 
-func stamp(info fs.FileInfo) string { return fmt.Sprint(info.ModTime().UnixNano(), info.Size()) }
+// isInDataDir reports whether a file is among those that a program such as k3s writes for itself.
+func isInDataDir(files nodefiles.Files, name string) bool {
+	return slices.ContainsFunc(files.Layouts(), func(l distro.Layout) bool { return l.DataDir != "" && nodefiles.IsInside(name, l.DataDir) })
+}
+
+// stamp tells whether a file has been written, without opening it.
+type stamp struct {
+	ID   string
+	Time time.Time
+}
+
+func stampOf(info fs.FileInfo) stamp {
+	changed := changeTime(info)
+	return stamp{fmt.Sprintf("%x %x %x", changed.UnixNano(), info.Size(), info.Sys().(*syscall.Stat_t).Ino), changed}
+}
+
+// with returns the stamp of two files.
+func (s stamp) with(other stamp) stamp {
+	if other.Time.After(s.Time) {
+		s.Time = other.Time
+	}
+	return stamp{s.ID + " " + other.ID, s.Time}
+}
 
 // changeTime is the ctime. Unlike the mtime, it is also set by mv and cp -p.
 func changeTime(info fs.FileInfo) time.Time {

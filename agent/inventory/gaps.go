@@ -25,10 +25,11 @@ const (
 
 // Why changes are not noticed.
 const (
-	noResponse = "no response"
-	tooLarge   = "the file is too large"
-	tooMany    = "too many files"
-	unfinished = "the scan does not finish"
+	noResponse     = "no response"
+	tooLarge       = "the file is too large"
+	tooMany        = "too many files"
+	tooManyVolumes = "too many volumes"
+	unfinished     = "the scan does not finish"
 )
 
 // skips has the reason for each path that a scan has left out.

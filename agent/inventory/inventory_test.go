@@ -36,8 +36,8 @@ func newTracker(t testing.TB) *Tracker {
 	return tracker
 }
 
-// edit runs a script in the root of the node, and returns the changes that other nodes get after a scan.
-func edit(t testing.TB, tracker *Tracker, script string) (changes []string) {
+// runScript runs a script in the root of the node.
+func runScript(t testing.TB, tracker *Tracker, script string) {
 	t.Helper()
 	// The pause is longer than a tick of the clock that files get their times from.
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", "sleep 0.02; M=."+manifest+"\n"+script)
@@ -45,6 +45,12 @@ func edit(t testing.TB, tracker *Tracker, script string) (changes []string) {
 	if out, err := shell.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+}
+
+// edit runs a script, and returns the changes that other nodes get after a scan.
+func edit(t testing.TB, tracker *Tracker, script string) (changes []string) {
+	t.Helper()
+	runScript(t, tracker, script)
 	tracker.Scan()
 	var snapshot health.Snapshot
 	tracker.Complete(&snapshot)
@@ -100,17 +106,6 @@ func TestChangesAcrossRestart(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestConstantRewritingIsNoNews(t *testing.T) {
-	tracker := newTracker(t)
-	for range 2 * maxRepeats {
-		edit(t, tracker, "sed -i s/hunter/hunter1/ $M")
-	}
-	got := edit(t, tracker, "echo '   - --other' >>$M")
-	if len(got) != maxRepeats+1 || !slices.Contains(got, manifest+" (new flag --other)") {
-		t.Errorf("got %q", got)
 	}
 }
 

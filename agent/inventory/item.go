@@ -14,14 +14,22 @@ import (
 
 // item is the state of a thing that can change. Digests never leave the node.
 type item struct {
-	Digest   string             `json:"digest"`
-	Value    string             `json:"value,omitempty"`    // if it is harmless
-	Checksum string             `json:"checksum,omitempty"` // of a file that is compared between nodes
-	Summary  string             `json:"summary,omitempty"`  // describes a change of which no more is known
-	Settings map[string]setting `json:"settings,omitempty"` // by name
-	Invalid  bool               `json:"invalid,omitempty"`  // the file cannot be parsed
-	Large    bool               `json:"large,omitempty"`    // the file has too many settings to tell them apart
-	Changed  time.Time          `json:"changed,omitzero"`   // zero: not known
+	Digest string `json:"content,omitempty"` // of what has an effect
+	// Raw is what version 0.3.0 compares: the digest of the bytes of a file, and time and size of a credential.
+	Raw   string `json:"digest"`
+	Stamp string `json:"stamp,omitempty"` // of a file, when it was read; empty if version 0.3.0 has read it
+
+	Value     string             `json:"value,omitempty"`    // if it is harmless
+	Checksum  string             `json:"checksum,omitempty"` // of a file that is compared between nodes
+	Common    string             `json:"common,omitempty"`   // the checksum without what is the node's own
+	Summary   string             `json:"summary,omitempty"`  // describes a change of which no more is known
+	Settings  map[string]setting `json:"settings,omitempty"` // by name
+	Invalid   bool               `json:"invalid,omitempty"`  // the file cannot be parsed
+	Large     bool               `json:"large,omitempty"`    // the file has too many settings to tell them apart
+	Changed   time.Time          `json:"changed,omitzero"`   // when it got this digest; zero: not known
+	Flaw      string             `json:"flaw,omitempty"`     // describes a change after which a credential cannot be used
+	Issue     issue              `json:"issue,omitzero"`     // of a credential
+	IsProgram bool               `json:"program,omitempty"`
 }
 
 // items are by the subject of their fact.
@@ -32,6 +40,12 @@ type setting struct {
 	Noun   string `json:"noun"` // such as "flag"
 	Digest string `json:"digest"`
 	Value  string `json:"value,omitempty"` // if it is harmless
+}
+
+// dropSettings keeps only that the item has changed, and not how.
+func (it *item) dropSettings() {
+	it.Settings = nil
+	it.Large = true
 }
 
 func digest(content string) string {
@@ -51,12 +65,19 @@ func describe(before, after item) string {
 		return "password changed"
 	case after.Value != "":
 		return before.Value + " to " + after.Value
+	case after.Flaw != "" && after.Flaw != before.Flaw:
+		return after.Flaw
 	case after.Invalid:
 		return "edited, cannot be parsed"
 	case before.Large || after.Large:
 		return after.Summary
 	case before.Invalid:
 		return "edited, can be parsed again"
+	}
+	isCredential := after.Issue.Digest != ""
+	areBothParsed := len(before.Settings) > 0 && len(after.Settings) > 0
+	if isCredential && !areBothParsed {
+		return after.Summary
 	}
 	parts := describeSettings(before.Settings, after.Settings)
 	if len(parts) == 0 {

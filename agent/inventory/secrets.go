@@ -1,11 +1,16 @@
 package inventory
 
-import "github.com/grapevine-mesh/grapevine/internal/base/mask"
+import (
+	"path"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+)
 
 // maskSecrets removes what an earlier version has saved without recognizing it as a secret.
 func (s *state) maskSecrets() {
 	for subject, it := range s.Items {
-		s.Items[subject] = it.masked()
+		s.Items[subject] = it.masked(path.IsAbs(change.ParseKey(subject).Name))
 	}
 	for i := range s.Changes {
 		c := &s.Changes[i]
@@ -14,12 +19,12 @@ func (s *state) maskSecrets() {
 	}
 }
 
-func (it item) masked() item {
+func (it item) masked(isFile bool) item {
 	it.Value = mask.Secrets(it.Value)
 	for name, s := range it.Settings {
 		s.Value = mask.Secrets(s.Value)
 		it.Settings[name] = s
-		if s.Noun != "program" && !mask.IsPlainName(name) {
+		if isFile && s.Noun != "program" && !mask.IsPlainName(name) {
 			delete(it.Settings, name)
 		}
 	}

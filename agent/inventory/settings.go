@@ -9,10 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
-	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // maxSettings is how many settings of a file are told apart. Of a larger file, only a change as such is known.
@@ -35,40 +33,21 @@ var harmless = []string{
 var (
 	settingName = regexp.MustCompile(`^(--)?[A-Za-z][\w./-]{0,100}$`)
 	plainValue  = regexp.MustCompile(`^[\w./:,=+@-]{1,150}$`)
-	assignment  = regexp.MustCompile(`(?m)^\s*([A-Za-z_]{1,50})\s*=\s*([^=\s].*)$`)
+	assignment  = regexp.MustCompile(`(?m)^([A-Za-z_]{1,50})[ \t]*=[ \t]*([^=\s].*|)$`)
 )
 
 // parsed collects the values of a file by name. They may be secret.
 type parsed map[string][]string
 
-// parseSettings returns the flags and settings of a file. Names that are not plain words are left out.
-// The error wraps limited.ErrTooComplex if there are too many.
-func parseSettings(key change.Key, content string) (settings map[string]setting, _ error) {
-	values := parsed{}
-	isDropIn := key.Kind == change.KubeletFile && strings.Contains(content, "KubeletConfiguration")
-	hasExtension := slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(key.Name))
-	if isDropIn || hasExtension || key.Kind == change.Manifest || key.Kind == change.NetworkFile {
-		var document yaml.Node
-		withoutTabs := []byte(strings.ReplaceAll(content, "\t", " ")) // JSON may have tabs
-		if _, err := limited.SettingsValues.Decode(withoutTabs, &document); err != nil {
-			return nil, err
-		}
-		values.addTree("", &document)
-	} else if len(content) > maxText {
-		return nil, limited.ErrTooComplex
-	} else {
-		values.addText(content)
-	}
-	if len(values) > maxSettings {
-		return nil, limited.ErrTooComplex
-	}
-	settings = map[string]setting{}
-	for name, all := range values {
+// settings leaves out names that are not plain words.
+func (p parsed) settings() map[string]setting {
+	settings := map[string]setting{}
+	for name, all := range p {
 		if settingName.MatchString(name) && mask.IsPlainName(name) {
 			settings[name] = newSetting(name, strings.Join(all, ","))
 		}
 	}
-	return settings, nil
+	return settings
 }
 
 func newSetting(name, value string) setting {
@@ -115,13 +94,23 @@ func (p parsed) addArguments(list []*yaml.Node) {
 	p.addFlags(nodefiles.Flags(args))
 }
 
-// addText adds a unit, an environment file or TOML.
-func (p parsed) addText(content string) {
-	p.addFlags(nodefiles.FlagsInText(content))
-	for _, match := range assignment.FindAllStringSubmatch(content, -1) {
-		if !strings.Contains(match[2], "--") {
-			p[match[1]] = append(p[match[1]], strings.Trim(match[2], `"' `))
+// addLines adds a unit, an environment file, TOML or a Corefile, without its comments.
+func (p parsed) addLines(file, lines string) {
+	if path.Base(file) == "Corefile" {
+		for line := range strings.Lines(lines) {
+			words := strings.Fields(line)
+			p[words[0]] = append(p[words[0]], strings.Join(words[1:], " "))
 		}
+		return
+	}
+	p.addFlags(nodefiles.FlagsInText(lines))
+	for _, match := range assignment.FindAllStringSubmatch(lines, -1) {
+		name, value := match[1], strings.Trim(match[2], `"' `)
+		values := p[name]
+		if value != "" && !strings.Contains(value, "--") { // flags are settings of their own
+			values = append(values, value)
+		}
+		p[name] = values
 	}
 }
 

@@ -1,13 +1,12 @@
 package inventory
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
@@ -15,15 +14,9 @@ import (
 const (
 	stateVersion = 1
 
-	// A node shares its changes for a day, so that the history of a node that was away gets them, too.
-	sharedFor  = 24 * time.Hour
-	maxChanges = 32
-	maxFacts   = 150 // without the changes
-	maxItems   = 500 // above this, those that are no longer found are forgotten
-
-	// The same change is news only maxRepeats times, until it has not been made for quietTime.
-	maxRepeats = 4
-	quietTime  = 6 * time.Hour
+	maxItems = 500 // above this, those that are no longer found are forgotten
+	// maxAllSettings limits the memory and the file of the state. A control plane node has about 1,000.
+	maxAllSettings = 8000
 
 	// timeResolution allows for file systems whose times are coarser than the clock.
 	timeResolution = time.Second
@@ -31,15 +24,18 @@ const (
 
 // state is what the node remembers, also across restarts.
 type state struct {
-	Version int               `json:"version"`
-	Scanned time.Time         `json:"scanned"` // zero: never
-	Items   items             `json:"items"`   // the last known state of each
-	Changes []change.Change   `json:"changes"` // the oldest first
-	Repeats map[string]repeat `json:"repeats"` // by the digest of a change
+	Version int             `json:"version"`
+	Scanned time.Time       `json:"scanned"`         // zero: never
+	Items   items           `json:"items"`           // the last known state of each
+	Changes []change.Record `json:"changes"`         // the oldest first
+	Count   int             `json:"count,omitempty"` // of all that have ever been in Changes
+	Repeats *struct{}       `json:"repeats"`         // version 0.3.0 reads no state without it
 	// Skipped has the paths that the last scan has left out, and when each was last scanned.
 	Skipped map[string]time.Time `json:"skipped,omitempty"`
 
-	edits []itemEdit // what the last update has found
+	edits []itemEdit    // what the last update has found
+	step  time.Duration // how far the clock was set before the last update
+	clock time.Time     // of the last update, with its monotonic reading
 }
 
 // itemEdit is a change of the digest of an item. Unlike Changes, these are never merged or left out.
@@ -48,58 +44,101 @@ type itemEdit struct {
 	before item // zero for a new file
 }
 
-type repeat struct {
-	Count int       `json:"count"`
-	Last  time.Time `json:"last"`
-}
-
 func newState() *state {
-	return &state{Version: stateVersion, Items: items{}, Repeats: map[string]repeat{}}
+	return &state{Version: stateVersion, Items: items{}, Repeats: &struct{}{}}
 }
 
 // update takes in what a scan has found, and reports whether the state has to be saved. What is missing is
 // not known, unless it is a file that no longer exists.
 func (s *state) update(found items, files nodefiles.Files, now time.Time) (isModified bool) {
 	s.edits = nil
-	maps.DeleteFunc(s.Repeats, func(_ string, r repeat) bool { return now.Sub(r.Last) > quietTime })
-	for subject, after := range found {
-		key := change.ParseKey(subject)
-		before, isKnown := s.Items[subject]
-		s.Items[subject] = after
-		switch {
-		case before.Digest == after.Digest:
-			continue
-		case isKnown:
-			s.add(change.Change{Key: key, Time: after.Changed, What: describe(before, after), Before: before.Value}, before, now)
-		case path.IsAbs(key.Name) && s.isSinceScan(key.Name, after.Changed): // an older file has only become readable
-			s.add(change.Change{Key: key, Time: after.Changed, What: "new file"}, before, now)
-		}
-		isModified = true
+	s.followClock()
+	firstNew := len(s.Changes)
+	for _, subject := range slices.Sorted(maps.Keys(found)) {
+		isModified = s.take(subject, found[subject], now) || isModified
 	}
-	for subject := range s.Items {
+	for subject, before := range s.Items {
 		key := change.ParseKey(subject)
 		if _, isFound := found[subject]; isFound {
 			continue
 		}
-		if len(s.Items) > maxItems {
+		if len(s.Items) > maxItems || found.isGoneFromVolume(key) {
 			delete(s.Items, subject)
 		}
 		if !path.IsAbs(key.Name) {
 			continue
 		}
 		if at, isRemoved := removalTime(files, key.Name); isRemoved {
-			s.add(change.Change{Key: key, Time: at, What: "removed"}, s.Items[subject], now)
+			s.add(change.Record{Change: change.Change{Key: key, Time: at, What: "removed"}}, before, now)
 			delete(s.Items, subject)
 			isModified = true
 		}
 	}
-	slices.SortStableFunc(s.Changes, func(a, b change.Change) int { return a.Time.Compare(b.Time) })
-	s.Changes = s.Changes[max(0, len(s.Changes)-maxChanges):]
-	if !isModified { // what was changed while the agent did not run is shared at least once
-		s.Changes = slices.DeleteFunc(s.Changes, func(c change.Change) bool { return now.Sub(c.Time) > sharedFor })
+	s.Items.limitSettings()
+	hasNew := len(s.Changes) > firstNew
+	s.limitChanges(firstNew)
+	slices.SortStableFunc(s.Changes, func(a, b change.Record) int { return a.Time.Compare(b.Time) })
+	if !hasNew { // what was changed while the agent did not run is shared at least once
+		s.Changes = slices.DeleteFunc(s.Changes, func(r change.Record) bool { return now.Sub(r.Time) > sharedFor })
 	}
 	s.Scanned = now
-	return isModified
+	return isModified || s.step != 0
+}
+
+// take replaces an item, and reports whether the state has to be saved.
+func (s *state) take(subject string, after item, now time.Time) (isModified bool) {
+	before, isKnown := s.Items[subject]
+	after.Raw = cmp.Or(after.Raw, after.Digest)
+	isOfEarlierVersion := isKnown && before.Digest == ""
+	if isOfEarlierVersion && before.Raw == after.Raw {
+		before.Digest = after.Digest
+	}
+	c := change.Change{Key: change.ParseKey(subject), Time: after.Changed, Before: before.Value}
+	switch {
+	case before.Digest == after.Digest:
+		if c.What = describeRenewal(before.Issue, after.Issue, now); c.What != "" {
+			s.record(change.Record{Change: s.dated(c, now)})
+		}
+		after.Changed = before.Changed
+	case isOfEarlierVersion && c.Kind == change.Credential: // its content is not known
+		c.What = "written again"
+		s.record(change.Record{Change: s.dated(c, now)})
+	case isKnown:
+		c.What = describe(before, after)
+		before.Digest = cmp.Or(before.Digest, before.Raw)
+		s.add(change.Record{Change: c, Upgrade: describeUpgrade(c.Key, before, after)}, before, now)
+	case path.IsAbs(c.Name) && s.isSinceScan(c.Name, after.Changed): // an older file has only become readable
+		c.What = "new file"
+		s.add(change.Record{Change: c}, before, now)
+	}
+	s.Items[subject] = after
+	return isOfEarlierVersion || before.Digest != after.Digest || before.Raw != after.Raw
+}
+
+// followClock moves all times if the clock has been set since the last update.
+func (s *state) followClock() {
+	now := time.Now()
+	s.step = change.ClockStep(cmp.Or(s.clock, now), now)
+	s.clock = now
+	if s.step != 0 {
+		s.move(s.step)
+	}
+}
+
+func (s *state) move(step time.Duration) {
+	s.Scanned = s.Scanned.Add(step)
+	for i := range s.Changes {
+		s.Changes[i].Move(step)
+	}
+	for path, since := range s.Skipped {
+		s.Skipped[path] = since.Add(step)
+	}
+	for subject, it := range s.Items {
+		if !it.Changed.IsZero() {
+			it.Changed = it.Changed.Add(step)
+			s.Items[subject] = it
+		}
+	}
 }
 
 func (s *state) isSinceScan(name string, t time.Time) bool {
@@ -107,57 +146,38 @@ func (s *state) isSinceScan(name string, t time.Time) bool {
 	return !scanned.IsZero() && t.After(scanned.Add(-timeResolution))
 }
 
-func (s *state) add(c change.Change, before item, now time.Time) {
-	if !s.isSinceScan(c.Name, c.Time) || c.Time.After(now.Add(timeResolution)) {
+// dated gives a change the time of the scan, unless its own one can be true.
+func (s *state) dated(c change.Change, now time.Time) change.Change {
+	latest := now.Add(timeResolution + maxWaits*settleTime) // now is when the scan began
+	if !s.isSinceScan(c.Name, c.Time) || c.Time.After(latest) {
 		c.Time = now
 		c.Noticed = true
 	}
-	s.edits = append(s.edits, itemEdit{c, before})
-	id := digest(c.String())
-	s.Repeats[id] = repeat{Count: s.Repeats[id].Count + 1, Last: now}
-	if s.Repeats[id].Count > maxRepeats && c.Kind != change.Boot {
-		return
-	}
-	s.Changes = append(s.Changes, c)
+	return c
 }
 
-// setup returns the facts by which nodes are compared.
-func (s *state) setup(found items) (facts health.Facts) {
-	values := map[string]string{}
-	for _, subject := range slices.Sorted(maps.Keys(s.Items)) { // drop-in files override earlier ones
-		it := s.Items[subject]
-		key := change.ParseKey(subject)
-		if _, isFound := found[subject]; !isFound && key.Kind == change.Image {
-			continue // its pod has left the node
-		}
-		values[subject] = it.Value
-		if it.Checksum != "" {
-			values[subject] = "checksum " + it.Checksum
-		}
-		if program := programOf(key); program != "" {
-			for name, setting := range it.Settings {
-				values[change.Subject(change.Setting, program+" "+name)] = setting.Value
+func (s *state) add(r change.Record, before item, now time.Time) {
+	r.Change = s.dated(r.Change, now)
+	s.edits = append(s.edits, itemEdit{r.Change, before})
+	s.record(r)
+}
+
+// limitSettings drops the settings of the largest items, until at most maxAllSettings are left.
+func (found items) limitSettings() {
+	for {
+		total := 0
+		largest := ""
+		for subject, it := range found {
+			total += len(it.Settings)
+			if len(it.Settings) > len(found[largest].Settings) {
+				largest = subject
 			}
 		}
-	}
-	for subject, value := range values {
-		if value != "" {
-			facts = append(facts, health.Fact{Name: health.Setup, Subject: strings.ToValidUTF8(subject, "?"), Value: value})
+		if total <= maxAllSettings {
+			return
 		}
+		it := found[largest]
+		it.dropSettings()
+		found[largest] = it
 	}
-	facts = facts.Sorted()
-	return facts[max(0, len(facts)-maxFacts):] // versions sort last, and images first
-}
-
-// programOf returns the program that a file configures; empty if its settings are not compared.
-func programOf(file change.Key) string {
-	switch file.Kind {
-	case change.KubeletFile:
-		return "kubelet"
-	case change.RuntimeFile:
-		return "runtime"
-	case change.Manifest, change.ProgramFile:
-		return strings.TrimSuffix(path.Base(file.Name), ".yaml")
-	}
-	return ""
 }

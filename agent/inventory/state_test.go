@@ -142,24 +142,24 @@ func TestFormatsOfFiles(t *testing.T) {
 		"a copy of a manifest":       {"manifest /etcd.bak", "spec: {containers: [{args: [--data-dir=/a]}]}", "[--data-dir=/a]"},
 		"a CNI configuration":        {"network-file /10.conflist", `{"mtu": 1450}`, "[mtu=1450]"},
 		"a value that is no word":    {"runtime-file /a.toml", "snapshotter = a b", "[snapshotter=]"},
-		"a variable with flags":      {"kubelet-file /env", `ARGS="--max-pods=9"`, "[--max-pods=9]"},
+		"a variable with flags":      {"kubelet-file /env", `ARGS="--max-pods=9"`, "[--max-pods=9 ARGS=]"},
 		"a name with spaces":         {"kubelet-file /a.yaml", "two words: 1", "[]"},
 		"a deep tree":                {"kubelet-file /a.yaml", strings.Repeat("a: {", 101) + keys(maxSettings+1) + strings.Repeat("}", 101), "[]"},
 		"too many settings":          {"kubelet-file /a.yaml", "{" + keys(maxSettings+1) + "}", "too large"},
 		"a value after its flag":     {"manifest /a.yaml", "args: [--data-dir, /a]", "[--data-dir=/a]"},
 		"a long text":                {"runtime-file /a.toml", "mtu = 1" + strings.Repeat("\n", maxText), "too large"},
 	} {
-		settings, err := parseSettings(change.ParseKey(test.subject), test.content)
+		file := configItem(change.ParseKey(test.subject), test.content)
 		var pairs []string
-		for name, s := range settings {
+		for name, s := range file.Settings {
 			pairs = append(pairs, name+"="+s.Value)
 		}
 		got := fmt.Sprint(slices.Sorted(slices.Values(pairs)))
-		if err != nil {
+		if file.Large {
 			got = "too large"
 		}
 		if got != test.want {
-			t.Errorf("%s: got %s (%v), want %s", name, got, err, test.want)
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
 }

@@ -1,17 +1,11 @@
 package change
 
 import (
-	"cmp"
-	"encoding/json"
-	"fmt"
-	"hash/crc32"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
-	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
 const (
@@ -37,13 +31,6 @@ func (c Change) bounded() Change {
 	c.What = text.Clip(c.What, maxText)
 	c.Before = text.Clip(c.Before, maxText)
 	return c
-}
-
-// Fact returns the change as other nodes get it.
-func (c Change) Fact() health.Fact {
-	value, _ := json.Marshal(c.bounded()) // fails only after the year 9999
-	id := fmt.Sprintf("%d %08x", c.Time.UnixMilli(), crc32.ChecksumIEEE(value))
-	return health.Fact{Name: health.Change, Subject: id, Value: string(value)}
 }
 
 // ClockReference returns the facts that a node adds to its changes. It uses the oldest problem, so that they
@@ -82,32 +69,4 @@ func ClockOffset(s *health.Snapshot) time.Duration {
 		}
 	}
 	return 0
-}
-
-// Shared is a change as it has arrived. Most are never decoded.
-type Shared struct {
-	ID      string    // unique on its node
-	Time    time.Time // by the clock of this host
-	encoded string
-}
-
-// Of returns the recent changes of a node, the oldest first, even if it is down.
-func Of(n *clusterview.Node) (changes []Shared) {
-	snapshot := cmp.Or(n.Snapshot, n.Last)
-	correction := ClockOffset(snapshot)
-	for _, f := range snapshot.FactsOf(health.Change) {
-		written, _, _ := strings.Cut(f.Subject, " ")
-		// 45 bits end in the year 2527. JSON cannot express all later times.
-		if milliseconds, err := strconv.ParseInt(written, 10, 45); err == nil {
-			changes = append(changes, Shared{f.Subject, time.UnixMilli(milliseconds).Add(correction).UTC(), f.Value})
-		}
-	}
-	return changes
-}
-
-// Decode returns the change, with short and printable texts.
-func (s Shared) Decode() (c Change, isValid bool) {
-	err := json.Unmarshal([]byte(s.encoded), &c)
-	c.Time = s.Time
-	return c.bounded(), err == nil
 }

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -104,6 +105,51 @@ func TestGapOfTheWholeNode(t *testing.T) {
 		gap := Gap{Path: path, Since: noon, Why: "no response"}
 		if got := GapsOf(&health.Snapshot{Facts: gap.Facts().Sorted()}); !slices.Equal(got, []Gap{gap}) || gap.What() != want {
 			t.Errorf("%q: %v, %q", path, got, gap.What())
+		}
+	}
+}
+
+func TestMovedRecordKeepsItsID(t *testing.T) {
+	r := Record{Change: Change{Time: noon}}
+	shared := func() Shared { return Of(&clusterview.Node{Last: &health.Snapshot{Facts: health.Facts{r.Fact()}}})[0] }
+	before := shared()
+	r.Move(-time.Hour)
+	if after := shared(); !after.IsSame(before) || !after.Time.Equal(noon.Add(-time.Hour)) {
+		t.Errorf("%+v becomes %+v", before, after)
+	}
+}
+
+func TestEqualNodesDoNotDiffer(t *testing.T) {
+	const ofK3s = "/var/lib/rancher/k3s/agent/a.conf"
+	// Each text has a letter for each of two servers and two workers. A space is a version without that fact.
+	for name, test := range map[string]struct{ file, checksums, contents, want string }{
+		"own addresses":                {"/config", "abcd", "xxxx", "[]"},
+		"and a setting":                {"/config", "abcd", "xxxy", "[{x [a b c]} {y [d]}]"},
+		"a shared address on one node": {"/config", "aaaa", "yxxx", "[]"},
+		"an earlier version":           {"/config", "aaab", "xx y", "[{a [a b c]} {b [d]}]"},
+		"written by role":              {ofK3s, "aabb", "    ", "[]"},
+		"within a role":                {ofK3s, "aabc", "xxyz", "[{y [c]} {z [d]}]"},
+		"not written by k3s":           {"/config", "aabb", "xxyy", "[{x [a b]} {y [c d]}]"},
+	} {
+		var nodes []clusterview.Node
+		for i, role := range []string{"server", "server", "worker", "worker"} {
+			subject := Subject(KubeletFile, test.file)
+			facts := health.Facts{
+				{Name: health.Installation, Subject: "installer", Value: "k3s"},
+				{Name: health.Installation, Subject: "role", Value: role},
+				{Name: health.Setup, Subject: subject, Value: test.checksums[i : i+1]},
+			}
+			if test.contents[i] != ' ' {
+				facts = append(facts, health.Fact{Name: health.Content, Subject: subject, Value: test.contents[i : i+1]})
+			}
+			nodes = append(nodes, clusterview.Node{Name: string(rune('a' + i)), Snapshot: &health.Snapshot{Facts: facts.Sorted()}})
+		}
+		var variants []Variant
+		for _, d := range Differences(nodes) {
+			variants = append(variants, d.Variants...)
+		}
+		if got := fmt.Sprint(variants); got != test.want {
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package change
 import (
 	"cmp"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -23,24 +24,32 @@ type Variant struct {
 	Nodes []string `json:"nodes"` // the nodes that have it
 }
 
+// holding is the value that a node has of a thing.
+type holding struct {
+	node  *clusterview.Node
+	value string
+}
+
 // Differences compares nodes. One that does not report a thing does not count for it.
 func Differences(nodes []clusterview.Node) []Difference {
-	all := map[string]map[string][]string{} // nodes by subject and value
+	all := map[string][]holding{} // by subject
 	for i := range nodes {
 		for _, f := range nodes[i].LastFacts(health.Setup) {
-			if all[f.Subject] == nil {
-				all[f.Subject] = map[string][]string{}
-			}
-			all[f.Subject][f.Value] = append(all[f.Subject][f.Value], nodes[i].Name)
+			all[f.Subject] = append(all[f.Subject], holding{&nodes[i], f.Value})
 		}
 	}
 	differences := []Difference{}
 	for _, subject := range slices.Sorted(maps.Keys(all)) {
-		if len(all[subject]) == 1 {
+		byValue := map[string][]string{}
+		for _, h := range differing(subject, all[subject]) {
+			byValue[h.value] = append(byValue[h.value], h.node.Name)
+		}
+		if len(byValue) == 0 {
 			continue
 		}
 		d := Difference{Key: ParseKey(text.Clip(subject, maxText))}
-		for value, names := range all[subject] {
+		for value, names := range byValue {
+			slices.Sort(names)
 			d.Variants = append(d.Variants, Variant{text.Clip(value, maxText), names})
 		}
 		slices.SortFunc(d.Variants, func(a, b Variant) int {
@@ -49,6 +58,56 @@ func Differences(nodes []clusterview.Node) []Difference {
 		differences = append(differences, d)
 	}
 	return differences
+}
+
+// differing returns the holdings of a thing, without those of nodes that agree with all their peers.
+func differing(subject string, all []holding) (found []holding) {
+	if areEqual(all) {
+		return nil
+	}
+	for _, peers := range peerGroups(ParseKey(subject), all) {
+		if areEqual(peers) {
+			continue
+		}
+		if peers = byContent(subject, peers); !areEqual(peers) {
+			found = append(found, peers...)
+		}
+	}
+	return found
+}
+
+func areEqual(all []holding) bool {
+	return !slices.ContainsFunc(all, func(h holding) bool { return h.value != all[0].value })
+}
+
+// peerGroups separates servers and workers for the files that a program such as k3s writes by the role of its node.
+func peerGroups(key Key, all []holding) [][]holding {
+	if !path.IsAbs(key.Name) {
+		return [][]holding{all}
+	}
+	var servers, others []holding
+	for _, h := range all {
+		installation := h.node.Installation()
+		dataDir := installation.Distro().DataDir
+		if installation.Server && dataDir != "" && strings.HasPrefix(key.Name, dataDir+"/") {
+			servers = append(servers, h)
+		} else {
+			others = append(others, h)
+		}
+	}
+	return [][]holding{servers, others}
+}
+
+// byContent returns the checksums that leave out what is a node's own, if all nodes have one. Version 0.3.0 has none.
+func byContent(subject string, all []holding) (contents []holding) {
+	for _, h := range all {
+		content := h.node.LastFacts(health.Content).About(subject).Value
+		if content == "" {
+			return all
+		}
+		contents = append(contents, holding{h.node, content})
+	}
+	return contents
 }
 
 // Oddity is a value that all failing nodes have, and no healthy one.

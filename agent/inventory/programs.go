@@ -1,0 +1,55 @@
+package inventory
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
+)
+
+// componentPrograms are those that the components of a node run.
+var componentPrograms = map[string]change.Kind{
+	"runc": change.RuntimeFile, "crun": change.RuntimeFile, "conmon": change.RuntimeFile, "crio": change.RuntimeFile,
+	"containerd": change.RuntimeFile, "containerd-shim-runc-v2": change.RuntimeFile,
+	"kubelet": change.KubeletFile, "k3s": change.InstallerFile, "rke2": change.InstallerFile,
+}
+
+// addPrograms adds programs by their size and mode, because they are too large to read.
+func (found items) addPrograms(files nodefiles.Files) {
+	for _, directory := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/opt/bin"} {
+		for program, kind := range componentPrograms {
+			name := path.Join(directory, program)
+			info, err := files.Stat(name)
+			if err != nil || !info.Mode().IsRegular() {
+				continue
+			}
+			mode := fmt.Sprintf("%04o", info.Mode().Perm())
+			found[change.Subject(kind, name)] = item{
+				Digest: fmt.Sprint(info.Size(), " ", mode), Summary: "replaced", Changed: changeTime(info), IsProgram: true,
+				Settings: map[string]setting{"mode": {Noun: "setting", Digest: mode, Value: mode}},
+			}
+		}
+	}
+}
+
+// readPrograms makes one item of a directory, because an upgrade replaces dozens of programs.
+func readPrograms(directory string, changed time.Time) (item, error) {
+	entries, err := os.ReadDir(directory)
+	programs := item{Settings: map[string]setting{}, Changed: changed}
+	for _, entry := range entries[:min(len(entries), maxFiles)] {
+		info, err := entry.Info()
+		if err != nil {
+			continue
+		}
+		// Network plugins copy the same programs at each start, so the time does not count.
+		programs.Settings[entry.Name()] = setting{Noun: "program", Digest: fmt.Sprint(info.Size(), info.Mode())}
+		if changeTime(info).After(programs.Changed) {
+			programs.Changed = changeTime(info)
+		}
+	}
+	programs.Digest = digest(fmt.Sprint(programs.Settings))
+	return programs, err
+}
