@@ -66,7 +66,7 @@ func (e *Engine) diagnose(s *Status, hintsOf func(*Group) Hints) {
 		s.Status = health.Worse(s.Status, g.worst)
 		c.addTopUsers(&g)
 		g.Hints = hintsOf(&g)
-		g.addNumbers(&s.Partition)
+		g.addNumbers(s)
 		e.rememberEffects(g.ID, g.Effects, s.Time)
 		decision := c.judge(&g)
 		g.Effects = withoutUnknown(g.Effects)
@@ -89,9 +89,9 @@ func (e *Engine) diagnose(s *Status, hintsOf func(*Group) Hints) {
 }
 
 // addNumbers puts into the text how many nodes are lost.
-func (g *Group) addNumbers(p *Partition) {
-	if g.ID == string(fault.Split) && len(p.OtherSide) > 0 {
-		g.Text = p.String()
+func (g *Group) addNumbers(s *Status) {
+	if g.ID == string(fault.Split) && len(s.Partition.OtherSide) > 0 {
+		g.Text = s.describePartition()
 	}
 }
 

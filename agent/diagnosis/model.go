@@ -40,6 +40,7 @@ func newModel() model {
 	return model{
 		premises: []rule[premise]{
 			{"hung node", findHungNodes},
+			{"failed runtime", findFailedRuntimes},
 		},
 		leads: []rule[lead]{
 			{"one program", findMainPart},

@@ -60,6 +60,10 @@ func parseProblem(t *testing.T, node string, since time.Time, words []string) di
 			p.Form = fault.Form(value)
 		case "unit":
 			p.Names = fault.Names{fault.UnitBlank: value}
+		case "failing":
+			p.Names = fault.Names{fault.ServiceBlank: value, fault.ServiceStateBlank: string(fault.ServiceFails)}
+		case "exited":
+			p.Log = &health.LogLine{Source: value, Fatal: true}
 		case "webhook":
 			p.Names = fault.Names{fault.WebhookBlank: value}
 		case "breaks":

@@ -143,7 +143,7 @@ func (c *clusterState) silentProblem(n *Node) *Problem {
 	case c.agentless[n.Node]:
 		p.Fault = fault.Agent
 		p.Status = health.Warning
-		p.Describe(n.Node+" has no Grapevine agent that answers", "the node is up, but nothing checks it")
+		p.Describe("the Grapevine agent on "+n.Node+" does not respond", "the node is up, but nothing checks it")
 	default:
 		p.Describe(n.Node+" is unreachable", "it is down or cut off")
 	}

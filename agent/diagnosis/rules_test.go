@@ -19,6 +19,11 @@ var examples = []struct{ rule, lines, want string }{
 		10m    n1 unknown host-network n2 blames=agent@n2
 		10m10s n1 critical dns 10.244.2.3:53 blames=any@n2`,
 		"silent n2 (dns n1)"},
+	{"failed runtime", `
+		0s n1 k3s
+		0s n1 critical cri socket failing=k3s-agent exited=containerd.log
+		0s n1 critical kubelet healthz failing=k3s-agent exited=k3s-agent.service`,
+		"cri n1 (kubelet n1)"},
 
 	{"one program", `
 		0s n1 k3s
