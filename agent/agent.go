@@ -19,6 +19,7 @@ import (
 	toolkit "github.com/prometheus/exporter-toolkit/web"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/grapevine-mesh/grapevine/agent/blamedlog"
 	"github.com/grapevine-mesh/grapevine/agent/canstop"
 	"github.com/grapevine-mesh/grapevine/agent/canstop/endpoints"
 	"github.com/grapevine-mesh/grapevine/agent/config"
@@ -56,19 +57,20 @@ type Agent struct {
 	publishing sync.Mutex              // guards ofChecks and stopEstimate
 	ownMetrics prometheus.Gatherers    // all metrics of this node, as on /metrics/local
 
-	clients   kube.Pool // of Kubernetes, for the checks and all other parts
-	schedule  *schedule.Schedule
-	mesh      *mesh.Mesh
-	echo      *echo.Responder
-	renderer  *exposition.Renderer
-	watch     *diagnosis.Watch
-	history   *history.History
-	inventory *inventory.Tracker
-	alerts    *alertmanager.Sender
-	webhooks  *webhook.Sender
-	reporter  *kubernetes.Reporter
-	remote    *remote.Writer
-	pods      neighbours.Pods // of this node, that others may probe
+	clients    kube.Pool // of Kubernetes, for the checks and all other parts
+	schedule   *schedule.Schedule
+	mesh       *mesh.Mesh
+	echo       *echo.Responder
+	renderer   *exposition.Renderer
+	watch      *diagnosis.Watch
+	history    *history.History
+	inventory  *inventory.Tracker
+	blamedLogs *blamedlog.Reader
+	alerts     *alertmanager.Sender
+	webhooks   *webhook.Sender
+	reporter   *kubernetes.Reporter
+	remote     *remote.Writer
+	pods       neighbours.Pods // of this node, that others may probe
 
 	gate         *canstop.Gate
 	stopEstimate stopEstimate
@@ -193,6 +195,7 @@ func (a *Agent) createParts() {
 		Onsets: a.watch.Onsets,
 	})
 	a.watch.OnNewCause = a.inventory.ScanSoon
+	a.blamedLogs = blamedlog.NewReader(a.cfg.Paths, collectors.Faults(), a.mesh.View)
 	a.history = history.New(a.historyConfig())
 	a.watch.RestoreBegan = a.history.RestoreBegan
 

@@ -81,7 +81,7 @@ func (a *Agent) publishOnce() error {
 		Schema:  schema,
 		Values:  values,
 		Results: a.schedule.Results(),
-		Facts:   a.schedule.Facts(),
+		Facts:   append(a.schedule.Facts(), a.blamedLogs.Facts()...),
 	}
 	if installation := a.installation.Load(); installation != nil {
 		snapshot.Facts = append(snapshot.Facts, *installation...)

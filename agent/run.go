@@ -87,6 +87,9 @@ func (a *Agent) startParts(ctx context.Context, group *errgroup.Group, hangups <
 	start(a.reporter.Run)
 	start(a.shareInstallation)
 	start(a.inventory.Run)
+	if !a.cfg.NoLogs {
+		start(a.blamedLogs.Run)
+	}
 	start(a.followProbePod)
 	start(a.publish)
 	start(func(ctx context.Context) { a.reloadOnHangup(ctx, hangups) })

@@ -1,0 +1,34 @@
+package diagnosis_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
+)
+
+func TestLineOfBlamedNode(t *testing.T) {
+	problem := health.Result{
+		Check: "cluster", Subject: "n2", Status: health.Critical, Since: atMinute(0), Fault: fault.KubeletAccess, Form: fault.NoCertificate,
+		Blames: []fault.Suspect{{Fault: fault.KubeletAccess, Where: "n2"}},
+	}
+	facts := health.Facts{
+		{Name: health.BlamedLog, Subject: "etcd-quorum  members etcd n2", Value: `{"source": "etcd", "text": "of a problem that is over"}`},
+		{Name: health.BlamedLog, Subject: "kubelet-access no-certificate n2 kubelet-access n2", Value: `{"source": "kubelet.service", "text": "no serving certificate"}`},
+	}
+	s := diagnosis.Observe(clusterview.View{Self: "n1", Time: atMinute(1), Nodes: []clusterview.Node{
+		{Name: "n1", Up: true, Snapshot: &health.Snapshot{Results: []health.Result{problem}}},
+		{Name: "n2", Up: true, OK: 1, Snapshot: &health.Snapshot{Facts: facts}},
+	}})
+	prepared.Fresh().Diagnose(&s)
+	cause := s.Causes[0]
+	if errors := cause.Errors(); len(errors) != 1 || errors[0].Node != "n2" || errors[0].Text != "no serving certificate" {
+		t.Errorf("the errors are %v", errors)
+	}
+	if !strings.Contains(cause.Next[0].Command, "get csr") {
+		t.Errorf("the steps are %v", cause.Next)
+	}
+}
