@@ -27,7 +27,8 @@ type discovery struct {
 	serviceIPs   []string   // of cluster DNS
 	apiServerIPs []string   // to which kubernetes.default.svc has to resolve
 
-	wrongSelector string // of the Service of cluster DNS; empty if it is not known to be wrong
+	wrongSelector  string // of the Service of cluster DNS; empty if it is not known to be wrong
+	hasUnreadyPods bool   // the Service has no endpoint, although some of its pods run
 }
 
 // endpoint is a pod of cluster DNS.
@@ -66,8 +67,9 @@ func (d *discovery) refresh(ctx context.Context, maxAge time.Duration) {
 		}
 	}
 	d.wrongSelector = ""
+	d.hasUnreadyPods = false
 	if d.err == nil && len(d.endpoints) == 0 {
-		d.wrongSelector = d.findWrongSelector(ctx, services.Items)
+		d.explainNoEndpoints(ctx, services.Items)
 	}
 	var apiServer corev1.Service
 	if d.api.Get(ctx, "/api/v1/namespaces/default/services/kubernetes", &apiServer) == nil {

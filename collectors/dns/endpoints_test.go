@@ -88,6 +88,11 @@ func TestEndpoints(t *testing.T) {
 
 	kubectl("{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: kube-system}}", "apply", "-f", "-")
 	kubectl("", "-n", "kube-system", "run", "coredns", "--image=coredns", "--labels=k8s-app=kube-dns")
+	kubectl("", "-n", "kube-system", "patch", "pod", "coredns", "--subresource=status", "-p", `{"status": {"containerStatuses": [{"name": "coredns", "state": {"running": {}}}]}}`)
+	unready := run.Await(t, deadService.String(), health.Critical, "the pods run, but fail their readiness probe").Verdict(deadService.String())
+	if unready.Form != fault.UnreadyPods || strings.Contains(unready.Reason, "refused") {
+		t.Errorf("got %+v", unready.Result)
+	}
 	kubectl("", "-n", "kube-system", "set", "selector", "service", "kube-dns", "k8s-app=coredns")
 	run.Await(t, deadService.String(), health.Critical, "its Service selects no pod: the selector is k8s-app=coredns")
 

@@ -94,8 +94,12 @@ func (c *checker) judgeSilent(subject *check.Subject, s *server, all []*server) 
 	case s.isClusterDNS() && hasNoEndpoints && c.discovery.wrongSelector != "":
 		subject.Critical("does not answer because its Service selects no pod: the selector is %s, but the pods have %s", c.discovery.wrongSelector, addon.DNSSelector).
 			Is(fault.WrongSelector)
+	// Without endpoints, the error is that of this node's own rules, such as "operation not permitted".
+	case s.isClusterDNS() && hasNoEndpoints && c.discovery.hasUnreadyPods:
+		subject.Critical("does not answer because no DNS pod is ready: the pods run, but fail their readiness probe").
+			Is(fault.UnreadyPods).Suspects(fault.Pods, "dns")
 	case s.isClusterDNS() && hasNoEndpoints:
-		subject.Critical("does not answer: %s; the API server lists no ready endpoint of cluster DNS", problem).Is(fault.NoEndpoints).Suspects(fault.Pods, "dns")
+		subject.Critical("does not answer: the API server lists no ready endpoint of cluster DNS").Is(fault.NoEndpoints).Suspects(fault.Pods, "dns")
 	case s.isClusterDNS() && s.Addr().IsLinkLocalUnicast():
 		subject.Critical("does not answer: %s; it is the DNS cache of this node", problem).Is(fault.LocalCache)
 	case s.isClusterDNS() && otherAnswers(func(other *server) bool { return other.endpoint != nil }):

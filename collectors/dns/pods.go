@@ -43,7 +43,8 @@ func (c *checker) judgeFromPod(ctx context.Context, subject *check.Subject, s *s
 	source, _ := s.fromPod.pod.AddrFor(s.Addr())
 	if ofPod.err == nil { // some endpoints answer, such as those on this node
 		if obstacle := c.inspector.ToService(source, netpath.UDP, s.Port()); obstacle != nil {
-			subject.Warning("answers only some queries of pods on %s: %s", c.env.Node, obstacle.Text).Is(obstacle.Form)
+			subject.Warning("answers only some queries of pods on %s: %s", c.env.Node, obstacle.Text).
+				Is(obstacle.Form).Fills(fault.UFWBlank, obstacle.Names[fault.UFWBlank])
 		}
 		return
 	}
@@ -52,7 +53,8 @@ func (c *checker) judgeFromPod(ctx context.Context, subject *check.Subject, s *s
 	isFirewall := obstacle != nil && obstacle.Form == fault.Firewall
 	explainsPodAlone := obstacle != nil && ofNode.err == nil
 	if isFirewall || explainsPodAlone {
-		subject.Find(status, "does not answer pods on %s over %s: %s", c.env.Node, protocol, obstacle.Text).Is(obstacle.Form)
+		subject.Find(status, "does not answer pods on %s over %s: %s", c.env.Node, protocol, obstacle.Text).
+			Is(obstacle.Form).Fills(fault.UFWBlank, obstacle.Names[fault.UFWBlank])
 		return
 	}
 	hasSilentEndpoint := slices.ContainsFunc(all, func(other *server) bool { return other.endpoint != nil && !other.answered() })

@@ -50,7 +50,8 @@ func (c *checker) explainPodFailure(ctx context.Context, subject *check.Subject,
 	service, _ := netip.ParseAddrPort(address)
 	source, _ := pod.AddrFor(service.Addr())
 	if obstacle := c.inspector.ToService(source, netpath.TCP, c.endpointPort(ctx)); obstacle != nil {
-		subject.Critical("cannot be reached from pods: %s", obstacle.Text).Is(obstacle.Form).RulesOut(fault.APIServer)
+		subject.Critical("cannot be reached from pods: %s", obstacle.Text).
+			Is(obstacle.Form).Fills(fault.UFWBlank, obstacle.Names[fault.UFWBlank]).RulesOut(fault.APIServer)
 		return
 	}
 	why := "no answer"

@@ -12,8 +12,10 @@ var (
 	connectionError = regexp.MustCompile(`(?i)dial (tcp|unix)|connection (refused|reset|timed out)|no route to host|is unreachable|i/o timeout|handshake timeout|failed to do request|pinging container registry`)
 	diskError       = regexp.MustCompile(`no space left on device|read-only file system|input/output error|disk quota exceeded`)
 
-	networkError   = regexp.MustCompile(`(?i)set ?up network|pod network|\bcni\b`)
-	noAddressError = regexp.MustCompile(`(?i)no (more )?(free |available )?(ips?|addresses)\b|range is full|failed to assign an ip|assigned 0 out of`)
+	networkError = regexp.MustCompile(`(?i)set ?up network|pod network|\bcni\b`)
+	// pluginStateError matches a missing file that the pod of a network plugin writes at its start.
+	pluginStateError = regexp.MustCompile(`(open|stat) (/var)?(/run/\S+|/lib/calico/nodename): no such file or directory`)
+	noAddressError   = regexp.MustCompile(`(?i)no (more )?(free |available )?(ips?|addresses)\b|range is full|failed to assign an ip|assigned 0 out of`)
 
 	// podSettingError matches what a port or a limit of the pod can cause on a healthy node.
 	podSettingError = regexp.MustCompile(`(?i)host ?port|cpu\.(max|cfs_quota_us)|memory limit too low`)

@@ -59,7 +59,7 @@ func (s runtimeState) hasOvertaken(p *waitingPod) bool {
 
 // readLogDirectory looks at what the kubelet creates after the volumes and before the sandbox.
 func (t *Tracker) readLogDirectory(p *waitingPod) {
-	path := filepath.Join("/var/log/pods", p.Namespace+"_"+p.Name+"_"+LocalUID(p.Pod))
+	path := filepath.Join(t.Files.PodLogs(), p.Namespace+"_"+p.Name+"_"+LocalUID(p.Pod))
 	directory, err := t.Files.Stat(path)
 	if err != nil {
 		return

@@ -114,6 +114,8 @@ func reportEvent(node *check.Subject, e event, pods group) {
 		form = fault.PodsUnprepared
 	case noAddressError.MatchString(e.message):
 		form = fault.NoPodAddresses
+	case networkError.MatchString(e.message) && pluginStateError.MatchString(e.message):
+		form = fault.NoPluginState
 	case e.reason == networkNotReady, networkError.MatchString(e.message):
 		form = fault.NoPodNetwork
 	}
@@ -131,6 +133,7 @@ func reportEvent(node *check.Subject, e event, pods group) {
 var sandboxSummaries = map[fault.Form]string{
 	fault.PodsUnprepared: "cannot be set up by the kubelet",
 	fault.NoPodNetwork:   "get no network",
+	fault.NoPluginState:  "get no network",
 	fault.NoPodAddresses: "get no network address",
 }
 

@@ -19,6 +19,10 @@ var sandboxCases = cases{
 		s.addMounted("", time.Minute)
 		s.event(sandboxFailed, noPlugin)
 	}},
+	"missing state of the plugin": {"critical pod-start/no-plugin-state: new pods on node n1 get no network", func(s *scene) {
+		s.addMounted("", time.Minute)
+		s.event(sandboxFailed, "failed to setup network for sandbox: open /run/flannel/subnet.env: no such file or directory")
+	}},
 	"no right to read events": {"critical pod-start/no-sandbox", func(s *scene) {
 		s.addMounted(needsSecret, time.Minute)
 	}},
