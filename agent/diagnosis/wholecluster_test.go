@@ -82,6 +82,11 @@ func TestWorkloadWithoutPods(t *testing.T) {
 			0s  n1,n2,n3,n4 critical dns 10.96.0.10:53 form=no-endpoints
 			50s n1 critical creation kube-system/coredns form=refused-pods breaks=dns`,
 			"creation n1 (dns n1 n2 n3 n4)"},
+		"lacks a right": {`
+			0s  n1,n2,n3,n4 critical dns 10.96.0.10:53 form=unready-pods blames=pods@dns
+			2m  n2 warning pods kube-system/coredns-x7k2p breaks=dns
+			50s n1 critical rights account breaks=dns blames=rights`,
+			"rights n1 (dns n1 n2 n3 n4) (pods n2)"},
 		"explains DNS if they fit nowhere": {`
 			0s  n1,n2,n3,n4 critical dns 10.96.0.10:53 form=no-endpoints
 			50s n1 critical scheduling scheduling form=no-fitting-node breaks=dns blames=scheduling`,

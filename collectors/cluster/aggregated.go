@@ -66,12 +66,28 @@ func (o *objects) checkAPIServices(ctx context.Context, r *report) {
 			subject.Note("has just become unavailable")
 			continue
 		}
-		condition := service.available()
-		finding := subject.Find(status, "is not available: %s, %s", condition.Reason, quote(condition.Message))
-		if service.lacksService() {
-			finding.Is(fault.NoService)
-		} else {
-			blameBackends(ctx, o.api, finding, service.Spec.Service)
-		}
+		o.reportUnavailable(ctx, subject, status, &service)
 	}
+}
+
+func (o *objects) reportUnavailable(ctx context.Context, subject *check.Subject, status health.Status, service *apiService) {
+	condition := service.available()
+	reason := condition.Reason + ", " + quote(condition.Message)
+	if service.lacksService() {
+		subject.Find(status, "is not available: %s", reason).Is(fault.NoService)
+		return
+	}
+	backend := service.Spec.Service
+	endpoints, areAll := readEndpoints(ctx, o.api, backend)
+	pods := unreadyPods(endpoints)
+	if !areAll || len(pods) == 0 {
+		suspectNodes(subject.Find(status, "is not available: %s", reason), endpoints)
+		return
+	}
+	finding := subject.Find(status, "is not available: its pod %s/%s is not ready", backend.Namespace, pods[0]).
+		Is(fault.UnreadyPods).Fills(fault.NamespaceBlank, backend.Namespace).Fills(fault.PodBlank, pods[0])
+	for _, pod := range pods {
+		finding.Suspects(fault.Pods, backend.Namespace+"/"+pod)
+	}
+	suspectNodes(finding, endpoints)
 }

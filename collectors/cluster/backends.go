@@ -13,6 +13,9 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
+// maxNamedPods leaves room for their nodes among the eight blames that other agents read of a result.
+const maxNamedPods = 2
+
 // serviceReference names the Service of a webhook or of an aggregated API.
 type serviceReference struct {
 	Namespace, Name string
@@ -35,17 +38,32 @@ func readEndpoints(ctx context.Context, api *kube.Client, service serviceReferen
 	return endpoints, len(list.Items) > 0 && list.Continue == ""
 }
 
+func isReady(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) }
+
 func hasNoReadyPod(ctx context.Context, api *kube.Client, service serviceReference) bool {
 	endpoints, areAll := readEndpoints(ctx, api, service)
-	return areAll && !slices.ContainsFunc(endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
+	return areAll && !slices.ContainsFunc(endpoints, isReady)
 }
 
-// blameBackends lets the faults of the nodes that run the pods of a Service explain a finding.
-func blameBackends(ctx context.Context, api *kube.Client, finding *check.Finding, service serviceReference) {
-	endpoints, _ := readEndpoints(ctx, api, service)
+// suspectNodes lets the faults of the nodes that run the pods of a Service explain a finding.
+func suspectNodes(finding *check.Finding, endpoints []discoveryv1.Endpoint) {
 	for _, endpoint := range firstFew(endpoints) {
 		if name := ptr.Deref(endpoint.NodeName, ""); name != "" {
 			finding.Suspects(fault.Kubelet, name).Suspects(fault.Overlay, name)
 		}
 	}
+}
+
+// unreadyPods returns the names of the first pods of a Service, if none is ready. It leaves out those that terminate.
+func unreadyPods(endpoints []discoveryv1.Endpoint) (names []string) {
+	if slices.ContainsFunc(endpoints, isReady) {
+		return nil
+	}
+	for _, e := range endpoints {
+		isPod := e.TargetRef != nil && e.TargetRef.Kind == "Pod"
+		if isPod && !ptr.Deref(e.Conditions.Terminating, false) && !slices.Contains(names, e.TargetRef.Name) {
+			names = append(names, e.TargetRef.Name)
+		}
+	}
+	return names[:min(len(names), maxNamedPods)]
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
 var (
@@ -29,11 +30,11 @@ var (
 // Check is the declaration.
 var Check = check.Check{
 	Name:     "cluster",
-	Measures: "scheduling, creation of system pods, webhooks, aggregated APIs, tokens, access to kubelets, and clients that flood the API server",
+	Measures: "scheduling, creation and rights of system pods, webhooks, aggregated APIs, tokens, access to kubelets, and clients that flood the API server",
 	Why:      "All components can be healthy while no pod is created or scheduled, `kubectl logs` hangs, or pods cannot use the API.",
 	Subject:  "name of a webhook, APIService, workload, node or client; otherwise what is checked, such as `scheduling`",
 	Faults: []*check.Fault{
-		fault.SchedulingKind, fault.CreationKind, fault.AdmissionKind, fault.AggregatedAPIKind,
+		fault.SchedulingKind, fault.CreationKind, fault.RightsKind, fault.AdmissionKind, fault.AggregatedAPIKind,
 		fault.TokensKind, fault.KubeletAccessKind, fault.FloodKind,
 	},
 	Metrics: metrics,
@@ -131,6 +132,11 @@ func (c *checker) run(ctx context.Context, r *check.Report) error {
 func (c *checker) askObjects(ctx context.Context, r *report) error {
 	if c.objects == nil {
 		c.objects = newObjects(c.asker.API, c.namespaces)
+		// The chart's role has no right to review the access of others, but a kubelet has.
+		if kubelet, err := c.env.Kubernetes(kube.Options{Node: true}); err == nil {
+			c.objects.accounts.reviewers = []*kube.Client{kubelet}
+		}
+		c.objects.accounts.reviewers = append(c.objects.accounts.reviewers, c.asker.API)
 	}
 	return c.objects.check(ctx, r)
 }

@@ -38,11 +38,12 @@ type kubelets struct {
 }
 
 type kubeletPath struct {
-	node, address string
-	tried         time.Time
-	failure       string    // empty: the kubelet was reached
-	renewed       time.Time // in the node's lease, when it was last read during the failure
-	ranAt         time.Time // when the lease was last seen to change during the failure
+	node, address    string
+	tried            time.Time
+	failure          string    // empty: the kubelet was reached
+	lacksCertificate bool      // it ends the handshake as a server does that has no certificate
+	renewed          time.Time // in the node's lease, when it was last read during the failure
+	ranAt            time.Time // when the lease was last seen to change during the failure
 }
 
 func newKubelets(api *kube.Client, from, addressTypes string) *kubelets {
@@ -68,11 +69,18 @@ func (k *kubelets) check(ctx context.Context, r *report) error {
 			continue
 		}
 		unreached++
-		subject.Critical("runs, but the control plane does not reach it: from %s to %s, %s. kubectl logs and exec fail", k.from, path.address, path.failure).
-			Blames(fault.KubeletAccess, path.node)
+		path.report(subject, k.from).Blames(fault.KubeletAccess, path.node)
 	}
 	unreachedKubelets.Set(r.Report, float64(unreached))
 	return nil
+}
+
+func (p *kubeletPath) report(subject *check.Subject, from string) *check.Finding {
+	details := "from " + from + " to " + p.address + ", " + p.failure + ". kubectl logs and exec fail"
+	if p.lacksCertificate {
+		return subject.Critical("runs, but has no serving certificate: %s", details).Is(fault.NoCertificate)
+	}
+	return subject.Critical("runs, but the control plane does not reach it: %s", details)
 }
 
 // choosePaths returns the paths that have failed, and those that have waited longest.
@@ -125,6 +133,7 @@ func (p *kubeletPath) try(ctx context.Context, api *kube.Client, now time.Time) 
 		return
 	}
 	p.failure = answer.Why()
+	p.lacksCertificate = strings.HasSuffix(answer.Err.Error(), "remote error: tls: internal error")
 	if p.renewed.IsZero() {
 		p.readLease(ctx, api, now)
 	}

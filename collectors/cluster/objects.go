@@ -39,6 +39,7 @@ type objects struct {
 	scheduler, controllers leader
 	incomplete             map[string]*incomplete // by name and UID
 	events                 eventCache
+	accounts               accounts
 }
 
 func newObjects(api *kube.Client, namespaces []string) *objects {
@@ -90,6 +91,7 @@ func (o *objects) check(ctx context.Context, r *report) error {
 		r.LeavesOut("pending pods", maxKept)
 	}
 	o.checkAPIServices(ctx, r)
+	o.checkRights(ctx, r)
 	return errors.Join(o.checkScheduling(ctx, r), o.checkCreation(ctx, r), o.checkLeaders(ctx, r))
 }
 

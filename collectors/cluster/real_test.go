@@ -42,6 +42,7 @@ func TestRealControlPlane(t *testing.T) {
 	c.kubeconfig = c.newAccount(t, "agent")
 
 	t.Run("objects", c.testObjects)
+	t.Run("rights", c.testRights)
 	t.Run("webhook", c.testWebhook)
 	t.Run("flood", c.testFlood)
 	t.Run("tokens", c.testTokens)
@@ -98,6 +99,27 @@ func (c *realCluster) testObjects(t *testing.T) {
 	c.kubectl(t, "taint node n1 repair-")
 	c.kubectl(t, "-n kube-system delete apiservice/v1.example.org deployment/coredns")
 	a.Healthy(t)
+}
+
+// The role of the chart may not review the access of others. The kubelet's credentials may.
+func (c *realCluster) testRights(t *testing.T) {
+	kubeconfig, err := c.APIServer.KubeconfigFor("system:node:n1", "system:nodes")
+	try.Must(t, err)
+	credentials, err := os.ReadFile(kubeconfig)
+	try.Must(t, err)
+	a := startAgent(t, checktest.Node(t, map[string]string{"/etc/kubernetes/kubelet.conf": string(credentials)}), c.kubeconfig, time.Now())
+	c.kubectl(t, "-n kube-system delete --ignore-not-found quota/none")
+	c.kubectl(t, "-n kube-system create deployment coredns --image=dns")
+	c.kubectl(t, "create clusterrole dns --verb=list --resource=services,namespaces")
+	c.kubectl(t, "create clusterrolebinding dns --clusterrole=dns --serviceaccount=kube-system:default")
+	const subject = "account kube-system/coredns"
+	a.awaitFinding(t, subject, "default may not list endpointslices, so")
+	c.kubectl(t, "create clusterrolebinding slices --clusterrole=agent --group=system:serviceaccounts:kube-system")
+	a.Until(t, "the end of the finding", func(s checktest.Seen) bool {
+		a.now = a.now.Add(20 * time.Second)
+		return s.Verdict(subject).Status == health.OK
+	})
+	c.kubectl(t, "-n kube-system delete deployment/coredns")
 }
 
 func (c *realCluster) testWebhook(t *testing.T) {

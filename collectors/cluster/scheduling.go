@@ -28,8 +28,9 @@ type shortage struct {
 	namespaces int          // how many have to wait
 
 	status  health.Status
-	summary string // continues "pods"
-	taint   string // that all workers have
+	summary string       // continues "pods"
+	taint   corev1.Taint // that all workers have
+	form    fault.Form   // by the sort of that taint; empty without one
 }
 
 func (o *objects) checkScheduling(ctx context.Context, r *report) error {
@@ -55,6 +56,7 @@ func (o *objects) checkScheduling(ctx context.Context, r *report) error {
 		}
 		if last != nil {
 			finding := s.report(r.about(fault.SchedulingKind, "scheduling", "pods"), last, nodes)
+			o.blameRemover(finding, s.taint)
 			addBroken(finding, &s, needed.pods)
 			return nil
 		}
@@ -96,8 +98,8 @@ func (s *shortage) findProof(isExcused func(waitingPod) (bool, error)) (*waiting
 // report takes the pod that has completed the proof.
 func (s *shortage) report(subject *check.Subject, last *waitingPod, nodes []node) *check.Finding {
 	details := fmt.Sprintf("%d waiting, such as %s. The scheduler says: %s", len(s.pods), last, last.reason)
-	if s.taint != "" {
-		return subject.Find(s.status, "%s: %s; %s", s.summary, s.taint, details).Is(fault.ClosedNodes)
+	if s.form != "" {
+		return subject.Find(s.status, "%s: %s; %s", s.summary, s.taint.ToString(), details).Is(s.form)
 	}
 	finding := subject.Find(s.status, "%s: %s", s.summary, details)
 	failed := slices.DeleteFunc(slices.Clone(nodes), func(n node) bool { return !n.mayExplain(last) })
@@ -149,12 +151,16 @@ func (o *objects) findClosedNodes(pods []waitingPod, nodes []node) (found []shor
 			namespaces: 1,
 			status:     health.Critical,
 			summary:    "cannot be scheduled, because all workers have a taint",
-			taint:      taint.ToString(),
+			taint:      taint,
+			form:       o.formOfTaint(taint),
 		}
 		if taint.Key == corev1.TaintNodeUnschedulable {
 			s.summary = "cannot be scheduled, because all workers are cordoned"
 		}
-		if o.isIntended(taint) { // then it is an application's mistake not to tolerate it
+		if s.form == fault.AwaitedProgram {
+			s.summary = "wait for " + removerOf(taint).name + " to remove a taint"
+		}
+		if s.form == fault.ReservedNodes { // then it is an application's mistake not to tolerate it
 			s.namespaces = severalNamespaces
 		}
 		found = append(found, s)

@@ -1,9 +1,13 @@
 package cluster
 
 import (
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -63,6 +67,24 @@ func TestKubeletAccess(t *testing.T) {
 			}
 			expectQuiet(t, a.runs(t, 1))
 		})
+	}
+}
+
+func TestKubeletWithoutCertificate(t *testing.T) {
+	kubelet := httptest.NewUnstartedServer(nil)
+	kubelet.Config.ErrorLog = log.New(io.Discard, "", 0)
+	kubelet.Listener = tls.NewListener(kubelet.Listener, &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return nil, errors.New("no serving certificate available for the kubelet")
+	}})
+	kubelet.Start()
+	defer kubelet.Close()
+	address := kubelet.Listener.Addr().(*net.TCPAddr)
+	node := fmt.Sprintf(`{"metadata": {"name": "n1"}, "status": {"addresses": [{"type": "InternalIP", "address": "%s"}],
+		"daemonEndpoints": {"kubeletEndpoint": {"Port": %d}}}}`, address.IP, address.Port)
+	server := serve(t, &generated{objects: map[string][]string{"nodes": {node}}})
+	verdict := startAgent(t, serverNode(t, "--v=1"), server.kubeconfig, noon).runs(t, 2).Expect("n1", health.Critical, "has no serving certificate")
+	if verdict.Form != fault.NoCertificate {
+		t.Errorf("the form is %q", verdict.Form)
 	}
 }
 

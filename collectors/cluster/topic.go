@@ -108,10 +108,9 @@ func (t *topic) hasProblems() bool {
 // boilerplate is what events and controllers put before the reason why a pod is not created.
 var boilerplate = regexp.MustCompile(`^(\(combined from similar events\): |Error creating: |Internal error occurred: |pods "[^"]*" is forbidden: )+`)
 
-// quote shortens a message of Kubernetes in the middle, because the reason of a nested error is at its end.
+// quote masks and shortens a message of Kubernetes.
 func quote(message string) string {
-	const head, tail = 110, 130
-	return text.ClipMiddle(mask.Secrets(text.Clip(boilerplate.ReplaceAllString(message, ""), 4096)), head, tail)
+	return text.Shorten(mask.Secrets(text.Clip(boilerplate.ReplaceAllString(message, ""), 4096)), 245)
 }
 
 // firstFew returns at most maxFindings items.

@@ -233,7 +233,8 @@ func (w *webhooks) reportBroken(ctx context.Context, subject *check.Subject, tri
 	if tried.isMisconfigured {
 		finding.Is(fault.Misconfigured)
 	} else {
-		blameBackends(ctx, w.api, finding, hook.ClientConfig.Service)
+		endpoints, _ := readEndpoints(ctx, w.api, hook.ClientConfig.Service)
+		suspectNodes(finding, endpoints)
 	}
 }
 

@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,8 +26,8 @@ type workloadObject struct {
 	Status struct {
 		ObservedGeneration int64
 		// Of a Deployment:
-		AvailableReplicas int
-		Conditions        []metav1.Condition
+		Replicas, AvailableReplicas int
+		Conditions                  []metav1.Condition
 		// Of a DaemonSet:
 		DesiredNumberScheduled, CurrentNumberScheduled, NumberAvailable int
 	}
@@ -38,7 +38,8 @@ type workload struct {
 	namespace, name, uid string
 	program              *addon.Addon
 	tolerated            []string // keys of taints
-	available            int      // pods
+	account              string   // the service account of its pods
+	pods, available      int
 
 	isUnseen bool // the controller has not reacted to its last change, not even with an error
 	isNew    bool // the controller has never reacted to it
@@ -62,6 +63,8 @@ func summarizeWorkload(object *workloadObject) workload {
 		uid:       metadata.UID,
 		program:   programOf(metadata.Name, template.Labels, &template.Spec),
 		available: status.AvailableReplicas + status.NumberAvailable,
+		account:   cmp.Or(template.Spec.ServiceAccountName, "default"),
+		pods:      status.Replicas + status.CurrentNumberScheduled,
 		isUnseen:  metadata.Generation > status.ObservedGeneration && !hasFailed && metadata.DeletionTimestamp == nil,
 		isNew:     status.ObservedGeneration == 0,
 		missing:   status.DesiredNumberScheduled - status.CurrentNumberScheduled,
@@ -127,20 +130,4 @@ func (s system) has(namespace string, program *addon.Addon) bool {
 // that of an application.
 func runsAnywhere(program *addon.Addon) bool {
 	return slices.Contains([]fault.Name{fault.Overlay, fault.Service, fault.DNS}, fault.BrokenBy(program))
-}
-
-// poolTaints are given to a pool of nodes by its provider.
-var poolTaints = []string{
-	corev1.LabelArchStable, "nvidia.com/gpu", "kubernetes.azure.com/scalesetpriority", "cloud.google.com/gke-spot",
-}
-
-// isIntended reports whether nodes are meant to keep a taint: applications run with a toleration for it.
-func (o *objects) isIntended(taint corev1.Taint) bool {
-	if strings.HasPrefix(taint.Key, "node.") { // a program removes it, and tolerates it until then
-		return false
-	}
-	return slices.Contains(poolTaints, taint.Key) || slices.ContainsFunc(o.deployments.All(), func(w workload) bool {
-		isApplication := !slices.Contains(o.namespaces, w.namespace)
-		return isApplication && w.available > 0 && slices.Contains(w.tolerated, taint.Key)
-	})
 }

@@ -251,7 +251,7 @@ func TestConditions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := checktest.Of(func(_ context.Context, r *check.Report) error {
-				c := &checker{node: *c.node}
+				c := &checker{node: *c.node, env: checktest.Node(t, nil)}
 				c.exportNode(r)
 				c.judgeConditions(r.About("node", "node n1"))
 				return nil

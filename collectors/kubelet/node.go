@@ -158,10 +158,7 @@ func (c *checker) judgeConditions(subject *check.Subject) {
 			}
 		case corev1.NodeMemoryPressure, corev1.NodeDiskPressure, corev1.NodePIDPressure:
 			if condition.Status == corev1.ConditionTrue {
-				finding := subject.Warning("has %s and evicts pods: since %s, %s", condition.Type, since, why).Is(fault.Evicts)
-				if condition.Type == corev1.NodeDiskPressure {
-					finding.Blames(fault.FullDisk)
-				}
+				c.judgePressure(subject, condition.Type, since, why)
 			}
 		}
 	}
