@@ -95,7 +95,7 @@ func (l *logLines) update(verdicts []check.Verdict, j *Job, node string) (byVerd
 		}
 		key := searchKey{problem.Subject, kind, problem.Form}
 		search := previous[key]
-		if search == nil || !maps.Equal(search.problem.Names, problem.Names) {
+		if search == nil || !namesSameThings(search.problem.Names, problem.Names) {
 			search = &logSearch{kind: kind, problem: problem}
 			search.problem.Began = problem.Observed
 		}
@@ -127,6 +127,17 @@ func (l *logLines) read(ctx context.Context, files nodefiles.Files, due []*logSe
 		search.line = line
 		l.mu.Unlock()
 	}
+}
+
+// namesSameThings ignores the state of a service, which changes at each of its restarts.
+func namesSameThings(a, b fault.Names) bool {
+	things := func(names fault.Names) fault.Names {
+		names = maps.Clone(names)
+		delete(names, fault.ServiceBlank)
+		delete(names, fault.ServiceStateBlank)
+		return names
+	}
+	return maps.Equal(things(a), things(b))
 }
 
 // isOnOtherNode reports whether the check places a problem elsewhere.

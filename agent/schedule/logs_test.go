@@ -54,6 +54,8 @@ func TestLogsAreReadOnlyForProblemsAndMayHang(t *testing.T) {
 		synctest.Wait()
 		expect(critical, check.Env{}, 2, true)
 		expect(critical, check.Env{}, 2, true) // not due yet
+		critical.Names = fault.Names{fault.ServiceBlank: "kubelet", fault.ServiceStateBlank: string(fault.ServiceStarting)}
+		expect(critical, check.Env{}, 2, true) // still the same problem
 		critical.Names = fault.Names{fault.UnitBlank: "another.service"}
 		expect(critical, check.Env{}, 3, true)
 		expect(health.Result{}, check.Env{}, 3, false)
