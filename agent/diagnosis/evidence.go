@@ -44,10 +44,10 @@ func (g *Group) Evidence() (lines []Evidence) {
 		lines = append(lines, Evidence{Label: LabelError, Text: more})
 	}
 	for _, c := range g.Hints.Changes {
-		lines = append(lines, Evidence{Label: LabelChanged, Text: c.String()})
+		lines = append(lines, Evidence{Label: LabelChanged, Text: c.Text()})
 	}
 	for _, d := range g.Hints.Differences {
-		lines = append(lines, Evidence{Label: LabelOnlyHere, Text: d.String()})
+		lines = append(lines, Evidence{Label: LabelOnlyHere, Text: d.Text()})
 	}
 	return lines
 }
@@ -57,7 +57,8 @@ func (e *LastError) Evidence() []Evidence {
 	if e == nil {
 		return nil
 	}
-	return []Evidence{{Label: LabelError, Text: e.Text, Source: "in " + e.Source + " on " + text.List(e.allNodes(), 3)}}
+	line := strings.TrimPrefix(e.Text, string(LabelError)+": ") // many programs print this label, too
+	return []Evidence{{Label: LabelError, Text: line, Source: "in " + e.Source + " on " + text.List(e.allNodes(), 3)}}
 }
 
 // WithEvidence returns a sentence followed by its evidence, for where there is only one line.

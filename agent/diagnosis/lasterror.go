@@ -19,20 +19,6 @@ type LastError struct {
 	Nodes []string `json:"nodes,omitempty"` // all nodes with this error, apart from their own names, IDs and times
 }
 
-// Label says whose error it is. Other nodes of a group may have other ones.
-func (e *LastError) Label() string { return "Last error of " + e.Source + " on " + e.Node }
-
-// String returns label and text.
-func (e *LastError) String() string { return e.Label() + ": " + e.Text }
-
-// After returns a sentence, followed by the error unless e is nil.
-func (e *LastError) After(sentence string) string {
-	if e == nil {
-		return sentence
-	}
-	return sentence + ". " + e.String()
-}
-
 // allNodes returns Nodes. The error of a single result has only Node, and so has one that 0.3.0 has saved.
 func (e *LastError) allNodes() []string {
 	if len(e.Nodes) == 0 {

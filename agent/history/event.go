@@ -42,6 +42,51 @@ type Event struct {
 	Upgrade        string               `json:"upgrade,omitempty"`   // of a change of a version: the old and the new one
 	Repeats        int                  `json:"repeats,omitempty"`   // of a change: how many it stands for. The text has the last, which was made at the end
 	LastKnown      time.Time            `json:"last_known,omitzero"` // when the nodes last reported it, if they are silent now: it may be over
+
+	OtherLogs  []diagnosis.LastError `json:"other_logs,omitempty"`   // the errors of other nodes that differ from Log
+	MoreLogsOn []string              `json:"more_logs_on,omitempty"` // nodes with yet other errors, which are left out
+}
+
+// Evidence returns the lines that the status had.
+func (e *Event) Evidence() []diagnosis.Evidence {
+	return (&diagnosis.Group{Log: e.Log, OtherLogs: e.OtherLogs, MoreLogsOn: e.MoreLogsOn, Hints: e.Hints}).Evidence()
+}
+
+// takeErrors takes the errors of another event if they are from more nodes, and reports whether it has.
+func (e *Event) takeErrors(other *Event) bool {
+	if other.nodesWithError() <= e.nodesWithError() {
+		return false
+	}
+	e.Log = other.Log
+	e.OtherLogs = other.OtherLogs
+	e.MoreLogsOn = other.MoreLogsOn
+	return true
+}
+
+// nodesWithError counts up to MaxNodes.
+func (e *Event) nodesWithError() int {
+	nodes := len(e.MoreLogsOn)
+	for _, logged := range (&diagnosis.Group{Log: e.Log, OtherLogs: e.OtherLogs}).Errors() {
+		nodes += len(logged.Nodes)
+	}
+	return min(nodes, MaxNodes)
+}
+
+// limitErrors keeps an event small. An error of more than MaxNodes nodes only names the one whose line it has.
+func (e *Event) limitErrors() {
+	errors := (&diagnosis.Group{Log: e.Log, OtherLogs: e.OtherLogs}).Errors()
+	for i := range errors {
+		if len(errors[i].Nodes) == 1 || len(errors[i].Nodes) > MaxNodes {
+			errors[i].Nodes = nil
+		}
+	}
+	if len(errors) > 0 {
+		e.Log = &errors[0]
+		e.OtherLogs = errors[1:]
+	}
+	if len(e.MoreLogsOn) > MaxNodes {
+		e.MoreLogsOn = e.MoreLogsOn[:1]
+	}
 }
 
 // Start is when the problem began, whatever status it had.

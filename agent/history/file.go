@@ -147,6 +147,7 @@ func insertEvent(tx *sql.Tx, e Event) error {
 		e.AllNodes = e.NodeCount()
 		e.Nodes = e.Nodes[:MaxNodes]
 	}
+	e.limitErrors()
 	text, err := json.Marshal(e)
 	if err != nil {
 		return err

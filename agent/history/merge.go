@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -123,7 +122,7 @@ func (p *Problem) add(e *Event, spans ...diagnosis.Span) {
 		p.Text = e.Text
 		p.Summary = e.Summary
 	}
-	p.Log = cmp.Or(p.Log, e.Log)
+	p.takeErrors(e)
 	if p.Hints.Count() == 0 {
 		p.Hints = e.Hints
 	}

@@ -85,6 +85,9 @@ func eventOf(kind string, g *diagnosis.Group, status health.Status) Event {
 		Text:    g.Text,
 		Log:     g.Log,
 		Hints:   g.Hints,
+
+		OtherLogs:  g.OtherLogs,
+		MoreLogsOn: g.MoreLogsOn,
 	}
 }
 
@@ -189,8 +192,7 @@ func (h *History) extend(e *entry, now Event) {
 		e.Text = now.Text
 		e.Summary = now.Summary
 	}
-	getsLog := e.Log == nil && now.Log != nil
-	e.Log = cmp.Or(e.Log, now.Log)
+	getsLog := e.takeErrors(&now)
 	getsHints := now.Hints.Count() > e.Hints.Count()
 	if getsHints {
 		e.Hints = now.Hints

@@ -44,7 +44,8 @@ func historyTable(to screen.Screen, problems []history.Problem) string {
 	for i := range problems {
 		p := &problems[i]
 		start, end := formatSpan(to, p)
-		table.Add(start, end, to.Status(p.Status, p.Status.String()), text.Clip(p.Check, maxEventText), nodesOfProblem(p), withSubject(p.Subject, p.Hints.After(p.Log.After(p.Text))))
+		what := printable(diagnosis.WithEvidence(withSubject(p.Subject, p.Text), p.Evidence()))
+		table.Add(start, end, to.Status(p.Status, p.Status.String()), text.Clip(p.Check, maxEventText), nodesOfProblem(p), what)
 	}
 	return table.Layout(to)
 }
@@ -60,7 +61,8 @@ func historyList(to screen.Screen, problems []history.Problem) string {
 			heading += " on " + nodesOfProblem(p)
 		}
 		fmt.Fprintln(&b, to.Wrap(heading, "  "))
-		fmt.Fprintln(&b, to.Wrap("  "+withSubject(p.Subject, p.Hints.After(p.Log.After(p.Headline()))), "  "))
+		fmt.Fprintln(&b, to.Wrap("  "+withSubject(p.Subject, p.Headline()), "  "))
+		b.WriteString(EvidenceLines(to, "  ", p.Evidence()))
 	}
 	return b.String()
 }

@@ -13,10 +13,12 @@ import (
 type priority int
 
 const (
-	essential    priority = iota // the first cause, and what would make it worse
-	firstStep                    // of the first cause
-	nextCause                    // the other leading causes, and what would make them worse
-	nextStep                     // the other steps of the first cause
+	essential    priority = iota // the headline of the first cause, and what would make it worse
+	reason                       // the best line that says why, of the first two causes; the headline of the second
+	firstStep                    // of the first cause; where and since when these two causes are
+	evidence                     // their other errors, and their best change and difference
+	nextCause                    // the third cause, and what would make the leading causes worse
+	nextStep                     // the other steps and hints of the first cause
 	otherProblem                 // further causes, and the leading problems without a known cause
 	effect                       // the leading effects of the first cause
 	otherAdvice                  // for anything but the first cause
@@ -32,6 +34,8 @@ type block struct {
 	priority priority
 	needs    *block // is omitted without this block, as advice is without its problem; may be nil
 	isShown  bool
+	// isOptional is set if the reader need not be told that the block is omitted.
+	isOptional bool
 }
 
 // layout collects the blocks of a text in reading order.
@@ -52,7 +56,7 @@ func (l *layout) add(p priority, needs *block, text string) *block {
 // line wraps a text at the width of the screen. Continuation lines begin with indent.
 func (l *layout) line(indent, text string) string { return l.Wrap(text, indent) + "\n" }
 
-// fit chooses the blocks to show in a number of rows, and reports whether that is all of them.
+// fit chooses the blocks to show in a number of rows, and reports whether that is all that matters.
 func (l *layout) fit(rows int) (isComplete bool) {
 	byPriority := slices.Clone(l.blocks)
 	slices.SortStableFunc(byPriority, func(a, b *block) int { return cmp.Compare(a.priority, b.priority) })
@@ -63,7 +67,7 @@ func (l *layout) fit(rows int) (isComplete bool) {
 		b.isShown = hasRoom && hasContext
 		if b.isShown {
 			rows -= height(b.text)
-		} else {
+		} else if !b.isOptional {
 			isComplete = false
 		}
 	}

@@ -35,7 +35,7 @@ func ResultsTextFor(s *diagnosis.Status, measured []Measurement, to screen.Scree
 		cells.Add("SINCE", "STATUS", "CHECK", "SUBJECT", "REASON")
 		for _, p := range problems {
 			status := to.Status(p.Status, p.Status.String())
-			cells.Add(s.Clock(p.Start()), status, printable(p.Check), printable(p.Subject), printable(p.LastError().After(p.Reason)))
+			cells.Add(s.Clock(p.Start()), status, printable(p.Check), printable(p.Subject), printable(diagnosis.WithEvidence(p.Reason, p.LastError().Evidence())))
 		}
 		b.WriteString("\n" + cells.Layout(to))
 	}

@@ -38,7 +38,7 @@ func TextFor(s *diagnosis.Status, to screen.Screen) string {
 	w.addTable(table{title: "RECOVERING\n", groups: recovering, priority: detail})
 
 	if s.Coverage.Text != "" {
-		w.add(detail, nil, "\n"+w.line("  ", printable(s.Coverage.Text)))
+		w.add(detail, nil, "\n"+w.line("  ", printable(s.Coverage.Text))).isOptional = true
 	}
 
 	footer := w.line("", printable(nodesLine(s)))
@@ -70,29 +70,18 @@ func (w *statusWriter) omission() string {
 // addHeadline adds the first line of a status without causes.
 func (w *statusWriter) addHeadline() {
 	s := w.status
-	headline := s.Headline()
-	if len(s.Unexplained) > 0 && s.Unexplained[0].Details != "" {
-		headline += ": " + s.Unexplained[0].Details
+	if len(s.Unexplained) == 0 {
+		w.add(essential, nil, w.line("", label(w.Screen, s.Status)+w.Bold(printable(s.Headline()))))
+		return
 	}
-	w.add(essential, nil, w.line("", label(w.Screen, s.Status)+w.Bold(printable(headline))))
-	if len(s.Unexplained) > 0 && s.Unexplained[0].Log != nil {
-		w.add(firstStep, nil, w.line("  ", printable(s.Unexplained[0].Log.String())))
-	}
-	if len(s.Unexplained) > 0 {
-		w.addHints(s.Unexplained[0].Hints, nil)
-	}
+	first := &s.Unexplained[0]
+	headline := w.add(essential, nil, w.line("", label(w.Screen, s.Status)+w.headline(first)))
+	w.addEvidence(first, headline)
 }
 
-// addHints adds changes and differences. The best of each goes before the steps.
-func (w *statusWriter) addHints(hints diagnosis.Hints, heading *block) {
-	best := min(len(hints.Changes), 1) + min(len(hints.Differences), 1)
-	urgency := firstStep
-	for i, line := range hints.Lines() {
-		if i == best {
-			urgency = nextStep
-		}
-		w.add(urgency, heading, w.line("  ", printable(line)))
-	}
+// headline returns the text of a group in bold, and its details if they are short.
+func (w *statusWriter) headline(g *diagnosis.Group) string {
+	return w.Bold(printable(g.Text)) + printable(strings.TrimPrefix(g.Headline(), g.Text))
 }
 
 // label is "WARNING: " in the colour of the status.
@@ -107,15 +96,12 @@ func (w *statusWriter) addCause(c *diagnosis.Cause) {
 	if len(w.causes) > 1 {
 		body = otherAdvice
 	}
-	if c.Log != nil {
-		w.add(max(heading.priority, firstStep), heading, w.line("  ", printable(c.Log.String())))
-	}
-	w.addHints(c.Hints, heading)
-	if c.Details != "" {
-		w.add(max(body, firstStep), heading, w.line("  ", "Details: "+printable(c.Details)))
-	}
+	w.addEvidence(&c.Group, heading)
+	age := text.Duration(w.status.Time.Sub(c.Since))
+	where := fmt.Sprintf("On %s since %s UTC (%s). %s", text.List(c.Places(), 3), w.status.Clock(c.Since), age, c.Why)
+	w.add(firstStep, heading, w.line("", printable(strings.TrimSpace(where))))
 	if p := &w.status.Partition; c.ID == "split" && len(p.OtherSide) > 0 {
-		w.add(body, heading, "\n"+w.side("This side:  ", p.Reached, p.EtcdHere)+w.side("Other side: ", p.OtherSide, p.EtcdThere))
+		w.add(max(body, reason), heading, "\n"+w.side("This side:  ", p.Reached, p.EtcdHere)+w.side("Other side: ", p.OtherSide, p.EtcdThere))
 	}
 	w.addAdvice(c, heading, body)
 
@@ -127,13 +113,13 @@ func (w *statusWriter) addCause(c *diagnosis.Cause) {
 }
 
 func (w *statusWriter) addHeading(c *diagnosis.Cause) *block {
-	age := text.Duration(w.status.Time.Sub(c.Since))
-	where := fmt.Sprintf("On %s since %s UTC (%s). %s", text.List(c.Places(), 3), w.status.Clock(c.Since), age, c.Why)
-	lines := w.line("  ", w.Status(c.Severity, "CAUSE:")+" "+w.Bold(printable(c.Text))) + w.line("", printable(where))
+	lines := w.line("  ", w.Status(c.Severity, "CAUSE:")+" "+w.headline(&c.Group))
 	var heading *block
 	switch before := len(w.causes); {
 	case before == 0:
 		heading = w.add(essential, nil, lines)
+	case before == 1:
+		heading = w.add(reason, w.causes[0], "\n"+lines)
 	case before < leading:
 		heading = w.add(nextCause, w.causes[before-1], "\n"+lines)
 	default:
@@ -151,11 +137,11 @@ func (w *statusWriter) side(name string, nodes []string, etcd string) string {
 // addAdvice adds what to do about a cause. A step is never shown without the warning and the steps before it.
 func (w *statusWriter) addAdvice(c *diagnosis.Cause, heading *block, body priority) {
 	if body == essential || w.Height == 0 { // on a screen, later causes are compact
-		w.add(nextStep, heading, "\n")
+		w.add(nextStep, heading, "\n").isOptional = true
 	}
 	previous := heading
 	if c.Avoid != "" {
-		previous = w.add(heading.priority, heading, w.line("  ", w.Status(health.Warning, "CAREFUL:")+" "+printable(c.Avoid)))
+		previous = w.add(min(body, nextCause), heading, w.line("  ", w.Status(health.Warning, "CAREFUL:")+" "+printable(c.Avoid)))
 	}
 	urgency := firstStep
 	for i, step := range c.Next {
@@ -167,7 +153,7 @@ func (w *statusWriter) addAdvice(c *diagnosis.Cause, heading *block, body priori
 		urgency = nextStep
 	}
 	if c.Runbook != "" {
-		w.add(max(body, firstStep), heading, w.line("", "More: grapevine runbook "+printable(c.Runbook)))
+		w.add(max(body, nextCause), heading, w.line("", "More: grapevine runbook "+printable(c.Runbook)))
 	}
 }
 

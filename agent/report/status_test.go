@@ -30,8 +30,8 @@ func TestTextOfLostQuorum(t *testing.T) {
 	engine.Diagnose(&s)
 	text := report.Text(&s)
 	for _, want := range []string{
-		"CAUSE: etcd has lost its quorum: 1 of 3 members is reachable\nOn node-2 and node-3 since 18:50:54 UTC (58 s). Until more than half",
-		"\nDetails: etcd member etcd-1 at 127.0.0.1:23981 does not respond; etcd member etcd-2 at 127.0.0.1:28884 does not respond\n",
+		"CAUSE: etcd has lost its quorum: 1 of 3 members is reachable\nDetails:   etcd member etcd-1 at 127.0.0.1:23981 does not respond; etcd member etcd-2 at 127.0.0.1:28884 does not respond\n",
+		"\nOn node-2 and node-3 since 18:50:54 UTC (58 s). Until more than half",
 		"\n1. On node-2 and node-3, one after the other: Start etcd.\n     crictl stop $(crictl ps -q --name '^kube-apiserver$'); systemctl restart kubelet\n",
 		"etcd member etcd-1 at 127.0.0.1:23981 does not respond (and 1 more like it)  node-2, node-3\n",
 	} {

@@ -57,11 +57,20 @@ func (w *statusWriter) addTable(t table) {
 		if !t.hasAdvice {
 			continue
 		}
+		advised := previous // a remedy may refer to the error above it
+		if lines := EvidenceLines(w.Screen, "  ", r.Evidence()); lines != "" && !w.isInHeadline(r.Group) {
+			advised = w.add(otherAdvice, previous, lines)
+		}
 		if remedy := w.remedy(r.Group); !isGiven[remedy] {
 			isGiven[remedy] = true
-			w.add(otherAdvice, previous, remedy)
+			w.add(otherAdvice, advised, remedy)
 		}
 	}
+}
+
+// isInHeadline reports whether the first line of the status is about g, and has its evidence.
+func (w *statusWriter) isInHeadline(g *diagnosis.Group) bool {
+	return len(w.status.Causes) == 0 && g.ID == w.status.Unexplained[0].ID
 }
 
 // remedy returns what to do about a problem without a known cause.

@@ -136,7 +136,7 @@ func TestResultsOfRuns(t *testing.T) {
 			steps: []step{
 				{4 * time.Second, []string{
 					"one/a warning: a is slow",
-					"one/b ok: " + notConfirmed + "unknown, run 1 of 2: the last run of the check one has no result for b: check panicked: out of fuses",
+					"one/b ok: " + notConfirmed + "unknown, run 1 of 2: the one check is incomplete: no result for b: check panicked: out of fuses",
 					"one/run unknown: check panicked: out of fuses",
 				}},
 				{10 * time.Second, []string{"one/a warning: a is slow", "one/b ok"}},
@@ -166,7 +166,7 @@ func TestResultsOfRuns(t *testing.T) {
 				return nil
 			},
 			steps: []step{
-				{31 * time.Second, []string{"one/a ok", "one/b unknown: the last run of the check one has no result for b: it took too long"}},
+				{31 * time.Second, []string{"one/a ok", "one/b unknown: the one check timed out: no result for b"}},
 			},
 		},
 		"subject that has gone, and one that is reported twice": {
@@ -211,12 +211,12 @@ func TestResultsOfRuns(t *testing.T) {
 			steps: []step{
 				{20 * time.Second, []string{
 					"one/a warning: a is slow",
-					"one/b ok: " + notConfirmed + "unknown, run 1 of 2: the last run of the check one has no result for b: has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/b ok: " + notConfirmed + "unknown, run 1 of 2: the one check is incomplete: no result for b: has not finished since it started at 2000-01-01 00:00:13 UTC",
 					"one/run unknown: has not finished since it started at 2000-01-01 00:00:13 UTC",
 				}},
 				{20 * time.Second, []string{
-					"one/a unknown: the last run of the check one has no result for a: has not finished since it started at 2000-01-01 00:00:13 UTC",
-					"one/b unknown: the last run of the check one has no result for b: has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/a unknown: the one check is incomplete: no result for a: has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/b unknown: the one check is incomplete: no result for b: has not finished since it started at 2000-01-01 00:00:13 UTC",
 					"one/run unknown: has not finished since it started at 2000-01-01 00:00:13 UTC",
 				}},
 				{30 * time.Second, []string{"one/a warning: a is slow", "one/b ok"}},

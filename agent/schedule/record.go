@@ -125,11 +125,13 @@ func (rec *record) addMissing(results map[string]health.Result, o outcome, now t
 			delete(rec.subjects, name)
 			continue
 		}
-		reason := "it took too long"
+		what := "timed out"
+		details := "no result for " + name
 		if err := cmp.Or(o.err, o.Missed); err != nil {
-			reason = err.Error()
+			what = "is incomplete"
+			details += ": " + err.Error()
 		}
-		results[name] = rec.unknownResult(name, fmt.Sprintf("the last run of the check %s has no result for %s", rec.fullName(), name), reason, now)
+		results[name] = rec.unknownResult(name, fmt.Sprintf("the %s check %s", rec.fullName(), what), details, now)
 	}
 }
 

@@ -216,7 +216,7 @@ func (run *checkRun) print(w io.Writer, to screen.Screen) error {
 	var table screen.Table
 	table.Add("STATUS", "CHECK", "SUBJECT", "REASON")
 	for _, r := range run.Results {
-		table.Add(to.Status(r.Status, upperCase(r.Status)), r.Check, text.Clip(r.Subject, maxText), r.LastError().After(text.Clip(r.Reason, maxText)))
+		table.Add(to.Status(r.Status, upperCase(r.Status)), r.Check, text.Clip(r.Subject, maxText), diagnosis.WithEvidence(text.Clip(r.Reason, maxText), r.LastError().Evidence()))
 	}
 	footer := ""
 	if to.Height > 0 && len(run.Off) > maxOffRows {

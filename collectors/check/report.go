@@ -64,6 +64,12 @@ func (r *Report) About(subject, about string) *Subject {
 	return s
 }
 
+// Called replaces the words with which the sentence about a subject begins.
+func (s *Subject) Called(about string) *Subject {
+	s.report.write(func(*Content) { s.about = about })
+	return s
+}
+
 // Unchanged says that the subject was not looked at and its verdict stands.
 func (r *Report) Unchanged(subject string) {
 	r.write(func(c *Content) { c.Unchanged = append(c.Unchanged, subject) })

@@ -50,8 +50,8 @@ func TestBetweenHosts(t *testing.T) {
 		"slow": {netsim.Link{Delay: 500 * time.Millisecond}, none, health.Warning, "host network to n2 takes "},
 		"half is lost": {none, netsim.Link{Drop: checktest.EverySecondRequest()}, health.Critical,
 			"loses 50 % of the packets: 5 of 10 to 10.77.0.2, 0 on the way there and 5 on the way back"},
-		"cut":                 {cut, none, health.Critical, "carries no packets: no response from 10.77.0.2"},
-		"cut on the way back": {none, cut, health.Critical, "carries no packets"},
+		"cut":                 {cut, none, health.Critical, ": no response from 10.77.0.2"},
+		"cut on the way back": {none, cut, health.Critical, "cannot reach"},
 		"no UDP": {netsim.Link{Drop: echoUDP}, none, health.Warning,
 			"carries TCP, but not UDP: no response from 10.77.0.2, allow UDP port 7998"},
 		"no TCP": {netsim.Link{Drop: tcp}, none, health.Critical, "carries UDP, but not TCP"},
@@ -75,7 +75,7 @@ func TestBetweenHosts(t *testing.T) {
 	if v := got.Verdict("n4"); v.Findings[0].Blamed[0].String() != "agent n4" {
 		t.Errorf("%+v", v)
 	}
-	got.Expect("n3", health.Unknown, "carries no packets", "n3 is cordoned")
+	got.Expect("n3", health.Unknown, "cannot reach", "n3 is cordoned")
 	if v := got.Verdict("n2"); v.Subject != "" {
 		t.Errorf("a node that has just joined is judged: %+v", v)
 	}
@@ -88,7 +88,7 @@ func TestBetweenHosts(t *testing.T) {
 		t.Fatal(err)
 	}
 	got = c.Await(t, "n1", health.Critical, "host network of n1 reaches 0 of 3 nodes") // the kernel needs a moment
-	v := got.Expect("n2", health.Unknown, "carries no packets", "n1 does not reach most other nodes either")
+	v := got.Expect("n2", health.Unknown, "cannot reach", "n1 does not reach most other nodes either")
 	if v.Findings[1].Blamed[0].String() != "host-network n1" {
 		t.Errorf("%+v", v)
 	}

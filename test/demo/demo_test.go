@@ -66,7 +66,7 @@ func TestDemo(t *testing.T) {
 		}
 		return nil
 	})
-	expectWrongFlag(t, keyboard, regexp.MustCompile(`--url=\S+`).FindString(output))
+	expectWrongFlag(t, keyboard, regexp.MustCompile(`GRAPEVINE_URL=\S+`).FindString(output))
 	try.Every(time.Second).Until(t, "the member is healthy again", func(context.Context) error {
 		unhealthy := checkHealth(member)
 		if unhealthy != nil {
@@ -91,16 +91,20 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// expectWrongFlag has the demo misconfigure etcd, and waits until another node quotes its log in status and history.
-func expectWrongFlag(t *testing.T, keyboard io.Writer, urlFlag string) {
+// expectWrongFlag has the demo misconfigure etcd, and waits until another node shows the error and the change, and no
+// other change, in status and history.
+func expectWrongFlag(t *testing.T, keyboard io.Writer, urlVariable string) {
 	t.Helper()
 	if _, err := io.WriteString(keyboard, "flag\n"); err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range []string{"status", "history"} {
-		try.Every(500*time.Millisecond).Until(t, "grapevine "+command+" has the last error", func(context.Context) error {
-			output, _ := exec.Command(need.Program(t, "grapevine"), command, urlFlag).Output() // the exit code is the status
-			if !strings.Contains(string(output), "on node-1: flag provided but not defined: -quota-bytes") {
+	evidence := regexp.MustCompile(`Error: +.*invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES.* on node-1\)\W+Changed: +/etc/etcd.env.*ETCD_QUOTA_BACKEND_BYTES`)
+	for _, name := range []string{"status", "history"} {
+		try.Every(500*time.Millisecond).Until(t, "grapevine "+name+" has the error and the change", func(context.Context) error {
+			command := exec.Command(need.Program(t, "grapevine"), name)
+			command.Env = append(os.Environ(), urlVariable)
+			output, _ := command.Output() // the exit code is the status
+			if !evidence.Match(output) || strings.Count(string(output), "Changed:") != 1 {
 				return fmt.Errorf("the output:\n%s", output)
 			}
 			return nil

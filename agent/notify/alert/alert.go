@@ -58,7 +58,7 @@ func New(c *diagnosis.Cause, node string, from Origin) Alert {
 
 	annotations := model.LabelSet{
 		"summary":     Summary(labels),
-		"description": validText(model.LabelValue(c.Hints.After(c.Log.After(c.Text)))),
+		"description": validText(model.LabelValue(diagnosis.WithEvidence(c.Text, c.Evidence()))),
 	}
 	if c.Runbook != "" && from.StatusPage != "" {
 		annotations["runbook_url"] = model.LabelValue(from.StatusPage + "/runbooks/" + c.Runbook)

@@ -37,8 +37,8 @@ func TestDescriptionHasLastErrorAndHints(t *testing.T) {
 	made := change.Change{Key: change.ParseKey("credential /sa.key"), What: "replaced"}
 	c.Hints.Changes = []diagnosis.ChangeHint{{Change: made, Nodes: []string{"a"}, SecondsBefore: 4}}
 	c.Log = &diagnosis.LastError{LogLine: health.LogLine{Source: "etcd", Text: "bad <key>\xff"}, Node: "a"}
-	const want = "it fails. Last error of etcd on a: bad <key>?. Changed 4 s before on a: /sa.key (replaced)"
-	if got := New(&c, "a", Origin{}).Annotations["description"]; got != want {
+	want := "it fails. Error: bad <key>? (in etcd on a). Changed: " + c.Hints.Changes[0].Text()
+	if got := New(&c, "a", Origin{}).Annotations["description"]; string(got) != want {
 		t.Errorf("the description is %q", got)
 	}
 }

@@ -120,7 +120,7 @@ func TestEventHasLastErrorAndChange(t *testing.T) {
 	if len(j.events) != 1 {
 		t.Fatalf("events: %s", story(j))
 	}
-	const want = "Last error of containerd.service on n1: bad <value> 100%s. Changed 4 s before on n1: /config.toml (edited)."
+	want := "Error: bad <value> 100%s (in containerd.service on n1). Changed: " + s.Causes[0].Hints.Changes[0].Text() + "."
 	for _, e := range j.events {
 		if !strings.Contains(e.Message, want) {
 			t.Errorf("the message is %q", e.Message)

@@ -152,11 +152,10 @@ func describe(g *diagnosis.Group, node string) string {
 		}
 	}
 	description := fmt.Sprintf("%s, since %s.", text.Clip(problem, maxText), text.Time(g.Since))
-	if log != nil {
-		description += " " + log.String() + "."
-	}
-	if hints := g.Hints.Lines(); len(hints) > 0 {
-		description += " " + text.Clip(hints[0], maxText) + "."
+	lines := (&diagnosis.Group{Log: log, Hints: g.Hints}).Evidence()
+	for _, e := range slices.CompactFunc(lines, func(a, b diagnosis.Evidence) bool { return a.Label == b.Label }) {
+		e.Text = text.Clip(e.Text, maxText)
+		description += " " + e.String() + "."
 	}
 	if g.Runbook != "" {
 		description += " What to do: grapevine runbook " + g.Runbook

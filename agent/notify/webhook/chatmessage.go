@@ -42,12 +42,15 @@ func describeCause(c *diagnosis.Cause) *chat.Message {
 	m := &chat.Message{
 		Severity: c.Severity,
 		Title:    strings.ToUpper(c.Severity.String()) + ": " + c.Summary,
-		Lines:    []string{"Cause: " + c.Text, "Nodes: " + text.List(c.Places(), maxNamedNodes)},
+		Lines:    []string{"Cause: " + c.Headline()},
 	}
-	if c.Log != nil {
-		m.Lines = append(m.Lines, c.Log.String())
+	for _, e := range c.Evidence() {
+		m.Lines = append(m.Lines, e.String())
 	}
-	m.Lines = append(m.Lines, c.Hints.Lines()...)
+	if details := c.LongDetails(); details != "" {
+		m.Lines = append(m.Lines, "Details: "+details)
+	}
+	m.Lines = append(m.Lines, "Nodes: "+text.List(c.Places(), maxNamedNodes))
 	if !c.Since.IsZero() {
 		m.Lines = append(m.Lines, "Since: "+text.Time(c.Since))
 	}

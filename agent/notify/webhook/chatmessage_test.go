@@ -95,7 +95,7 @@ func TestLastErrorAndChangeInChats(t *testing.T) {
 		made := change.Change{Key: change.ParseKey("manifest /etcd.yaml"), What: "new flag" + markup}
 		a.Cause.Hints.Changes = []diagnosis.ChangeHint{{Change: made, Nodes: []string{"a"}, SecondsBefore: 4}}
 		shown := show(t, chattest.Start(t, format.Name), format, alertNews{a, false})
-		wantParts(t, shown, "Last error of etcd on a: unknown flag", "Changed 4 s before on a: /etcd.yaml (new flag")
+		wantParts(t, shown, "Error: unknown flag", "(in etcd on a)", "Changed: /etcd.yaml", "new flag")
 	}
 }
 

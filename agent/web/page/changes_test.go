@@ -44,7 +44,7 @@ func TestPagesShowErrorsChangesAndSetupAsText(t *testing.T) {
 			t.Errorf("the page %s lacks %s: %v", asked.View, want, err)
 		}
 	}
-	if got := Text(Request{View: ClusterView}, in); !strings.Contains(got, "Changed just before on a: <x> (edited)") {
+	if got := Text(Request{View: ClusterView}, in); !strings.Contains(got, "Changed:   <x>") {
 		t.Errorf("the text lacks the change:\n%s", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/screen"
@@ -32,16 +33,24 @@ func (h *historyPage) text(recordedBy string) string {
 	}
 	var table screen.Table
 	table.Add("WHEN", "LASTED", "STATUS", "WHAT", "WHERE")
-	writeRows := func(indentation string, problems ...history.Problem) {
-		for i := range problems {
-			row := h.Row(&problems[i])
-			table.Add(row.When, row.Lasted, row.Status.String(), indentation+text.Clip(row.Headline(), maxTextCell), text.Clip(row.Where, maxTextCell))
+	evidence := [][]diagnosis.Evidence{nil} // of each row
+	addRow := func(indentation string, p *history.Problem, itsEvidence []diagnosis.Evidence) {
+		row := h.Row(p)
+		table.Add(row.When, row.Lasted, row.Status.String(), indentation+text.Clip(row.Headline(), maxTextCell), text.Clip(row.Where, maxTextCell))
+		evidence = append(evidence, itsEvidence)
+	}
+	for _, cause := range h.Causes {
+		addRow("", &cause.Problem, cause.Evidence())
+		for i := range cause.Problems {
+			addRow("  ", &cause.Problems[i], cause.OtherEvidence(&cause.Problems[i]))
 		}
 	}
-	for i := range h.Causes {
-		writeRows("", h.Causes[i].Problem)
-		writeRows("  ", h.Causes[i].Problems...)
+	for i := range h.Others {
+		addRow("", &h.Others[i], h.Others[i].Evidence())
 	}
-	writeRows("", h.Others...)
-	return b.String() + "\n" + table.Layout(screen.Screen{})
+	b.WriteString("\n")
+	for i, row := range table.Rows(screen.Screen{}) {
+		b.WriteString(row + report.EvidenceLines(screen.Screen{}, "  ", evidence[i]))
+	}
+	return b.String()
 }

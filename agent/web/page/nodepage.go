@@ -70,6 +70,7 @@ func newNodePage(status *diagnosis.Status, in *Input) *nodePage {
 		p.Results = reportedResults(node.Name, report, status)
 	}
 	p.addRunbooks(status)
+	p.removeRepeatedErrors(status.Causes)
 	p.About = factsOf(node.Snapshot)
 	if report != nil {
 		p.About.Pods = report.Facts.Pods
@@ -87,6 +88,22 @@ func newNodePage(status *diagnosis.Status, in *Input) *nodePage {
 		p.Week = newHistoryPage(timeRange{From: status.Time.Add(-week), To: status.Time}, node.Name, "", in.Past, status.Time)
 	}
 	return p
+}
+
+// removeRepeatedErrors removes the errors of results that the page shows with their cause.
+func (p *nodePage) removeRepeatedErrors(causes []diagnosis.Cause) {
+	for i := range p.Results {
+		r := &p.Results[i]
+		for j := range causes {
+			if r.Log != nil && hasError(causes[j].Evidence(), r.Log) {
+				r.Log = nil
+			}
+		}
+	}
+}
+
+func hasError(evidence []diagnosis.Evidence, logged *diagnosis.LastError) bool {
+	return slices.ContainsFunc(evidence, func(e diagnosis.Evidence) bool { return e.Text == logged.Evidence()[0].Text })
 }
 
 // reportedResults are results as the node itself has them.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 )
 
@@ -112,4 +113,12 @@ func around(p *history.Problem, now time.Time) timeRange {
 	end := cmp.Or(p.End(), now)
 	margin := max(5*time.Minute, end.Sub(p.Start())/4)
 	return timeRange{From: p.Start().Add(-margin).Truncate(time.Minute), To: history.EndOfMinute(end.Add(margin))}
+}
+
+// OtherEvidence returns the evidence of a problem at the time of the cause, unless the cause has the same error.
+func (c pastCause) OtherEvidence(p *history.Problem) []diagnosis.Evidence {
+	if p.Log != nil && hasError(c.Evidence(), p.Log) {
+		return nil
+	}
+	return p.Evidence()
 }

@@ -90,7 +90,7 @@ func (c Cluster) snapshot(i int) *health.Snapshot {
 			}
 			if c.isLost(snapshot.Node, to) {
 				loss.WithLabelValues(to).Set(1)
-				results = append(results, lostPath(network, to))
+				results = append(results, lostPath(network, snapshot.Node, to))
 				continue
 			}
 			loss.WithLabelValues(to).Set(0)
@@ -127,10 +127,10 @@ func (c Cluster) isLost(from, to string) bool {
 	return to == c.Deaf || c.Cut == [2]string{from, to}
 }
 
-func lostPath(network, to string) health.Result {
+func lostPath(network, from, to string) health.Result {
 	r := health.Result{
 		Check: "host-network", Subject: to, Status: health.Critical, Fault: fault.HostNetwork, Since: time.Now().Add(-9 * time.Minute), Observed: time.Now(),
-		Reason: "node network to " + to + " carries no packets: no response from 10.0.0.9, port 7998",
+		Reason: from + " cannot reach " + to + ": no response from 10.0.0.9, port 7998",
 	}
 	if network == "overlay" {
 		r.Check = "overlay"

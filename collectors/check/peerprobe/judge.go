@@ -83,7 +83,7 @@ func (n *Network) judgePeer(r *check.Report, node string, p *probedPeer) (*check
 	for _, path := range p.paths {
 		repeatsNode := path.betweenPods && result != reached && path.isSilent()
 		if !repeatsNode {
-			result = max(result, n.judgePath(subject, p, path))
+			result = max(result, n.judgePath(subject, node, p, path))
 		}
 		loss = max(loss, path.loss)
 		roundTrip = max(roundTrip, path.roundTrip)
@@ -103,7 +103,7 @@ func (n *Network) judgePeer(r *check.Report, node string, p *probedPeer) (*check
 }
 
 // judgePath judges what the probes to one address have found.
-func (n *Network) judgePath(subject *check.Subject, p *probedPeer, path *probedPath) reachability {
+func (n *Network) judgePath(subject *check.Subject, node string, p *probedPeer, path *probedPath) reachability {
 	switch {
 	case path.betweenPods && path.obstacle != nil:
 		subject.Critical("does not carry the packets of pods: from %s to %s", path.source, path.addr).RulesOut(fault.HostNetwork)
@@ -141,8 +141,11 @@ func (n *Network) judgePath(subject *check.Subject, p *probedPeer, path *probedP
 	case path.otherPortOpen:
 		subject.Unknown("cannot be tested: port %d of %s does not respond, another one does. Allow it in firewalls, TCP and UDP", path.port, path.addr)
 		return unknown
+	case subject.HasFindings(): // the sentence has begun with another address of the same peer
+		subject.Critical("does not reach %s: no response from port %d", path.addr, path.port)
+		return lost
 	}
-	subject.Critical("carries no packets: no response from %s, port %d", path.addr, path.port)
+	subject.Called(node).Critical("cannot reach %s: no response from %s, port %d", text.Clip(p.Name, 100), path.addr, path.port)
 	return lost
 }
 

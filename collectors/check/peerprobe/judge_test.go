@@ -121,7 +121,7 @@ func TestJudgePath(t *testing.T) {
 			return p
 		}(), health.Warning, "leads to another node: node-c has the address 192.0.2.1, too"},
 
-		{"no response at all", false, silent(nil), health.Critical, "carries no packets: no response from 192.0.2.1, port 7998"},
+		{"no response at all", false, silent(nil), health.Critical, "cannot reach node-b: no response from 192.0.2.1, port 7998"},
 		{"no response over both networks", true, silent(nil), health.Unknown, "node-b does not respond over the host network either"},
 		{"requests arrived", false, silent(func(p *probedPath) { p.arrivedKnown = true }), health.Critical, "loses 100 % of the packets: 8 of 8 to 192.0.2.1, 8 on the way there and 0 on the way back"},
 		{"no agent, by UDP", false, silent(func(p *probedPath) { p.burst.Err = syscall.ECONNREFUSED }), health.Unknown, "nothing listens on its echo port 7998 at 192.0.2.1"},

@@ -1,0 +1,117 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+)
+
+// maxShortDetails is how many bytes of details stand beside a headline. More would hide the evidence below it.
+const maxShortDetails = 100
+
+// ShortDetails returns the details if they stand beside the text.
+func (g *Group) ShortDetails() string {
+	if len(g.Details) > maxShortDetails {
+		return ""
+	}
+	return g.Details
+}
+
+// LongDetails returns the details if they need a line of their own.
+func (g *Group) LongDetails() string {
+	if len(g.Details) > maxShortDetails {
+		return g.Details
+	}
+	return ""
+}
+
+// Headline returns the text with its ShortDetails.
+func (g *Group) Headline() string {
+	if g.ShortDetails() == "" {
+		return g.Text
+	}
+	return g.Text + ": " + g.Details
+}
+
+// partsOfService are the programs that a service such as k3s may provide, by their fault.
+var partsOfService = map[fault.Name]struct {
+	program distro.Program
+	name    string
+}{
+	fault.Kubelet:   {distro.Kubelet, "the kubelet"},
+	fault.APIServer: {distro.APIServer, "the API server"},
+	fault.Etcd:      {distro.Etcd, "the etcd member"},
+}
+
+// maxServices is how many services a headline names: those of servers and workers.
+const maxServices = 2
+
+// nameService puts into the text of a root the service that has failed, if that is true of all its faulty nodes.
+func (c *clusterState) nameService(g *Group) {
+	first := g.problems[0]
+	_, state := first.Names.Service()
+	var services []string
+	for _, p := range g.problems {
+		if p.followsFromSame() || p.Status != first.Status {
+			continue
+		}
+		service, itsState := p.Names.Service()
+		if itsState != state {
+			state = ""
+		}
+		if service == "" {
+			service = c.silentService(p)
+		}
+		if service == "" {
+			return
+		}
+		if !slices.Contains(services, service) && len(services) < maxServices {
+			services = append(services, service)
+		}
+	}
+	slices.Sort(services)
+	part, isPart := partsOfService[first.fault.Name]
+	switch {
+	case len(services) == 0:
+	case state != "":
+		g.Text = strings.Join(services, " "+state.Text()+", and ") + " " + state.Text()
+		c.nameFailedPart(g, state)
+	case isPart && c.silentService(first) != "":
+		g.Text = part.name + " of " + text.List(services, maxServices) + " does not answer"
+	}
+}
+
+// nameFailedPart says which part of a service such as k3s the check is about. Other services have only one.
+func (c *clusterState) nameFailedPart(g *Group, state fault.ServiceState) {
+	first := g.problems[0]
+	service, _ := first.Names.Service()
+	if n := c.listed[first.Node]; n == nil || service != n.Installation.Distro().Role.Service {
+		return
+	}
+	if first.fault.Name == fault.CRI && state == fault.ServiceFails { // the service ends when its runtime does
+		g.Text += ": its container runtime does not answer"
+	} else {
+		g.Details = first.Reason
+	}
+}
+
+// silentService returns the service, such as k3s-agent, that provides all of Kubernetes on a node, if p says that a
+// part of it does not answer.
+func (c *clusterState) silentService(p *problem) string {
+	part, isPart := partsOfService[p.fault.Name]
+	n := c.listed[p.Node]
+	isAboutOwnNode := len(p.nodes) == 1 && !p.standsForOthers
+	if !isPart || n == nil || !isAboutOwnNode || !p.Form.IsUnanswered() {
+		return ""
+	}
+	node := n.Installation.Distro()
+	node.Member = p.Names.EtcdMember()
+	isElsewhere := part.program.IsControlPlane() && !n.Installation.Server
+	if isElsewhere || node.ServiceOf(part.program) != node.Role.Service {
+		return ""
+	}
+	return node.Role.Service
+}
