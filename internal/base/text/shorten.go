@@ -75,12 +75,14 @@ func withoutWords(message string, limit int) string {
 		return cmp.Or(words[b].rank-words[a].rank, words[words[b].clause].distance-words[words[a].clause].distance)
 	})
 	isLeftOut := func(i int) bool { return i >= 0 && i < len(words) && words[i].isLeftOut }
-	length, lastClause := len(message), -1
+	length := len(message)
+	lastClause := -1
 	for _, i := range order {
 		if length <= limit && words[i].clause != lastClause {
 			break
 		}
-		words[i].isLeftOut, lastClause = true, words[i].clause
+		words[i].isLeftOut = true
+		lastClause = words[i].clause
 		length += len(gap) - len(words[i].text)
 		for _, neighbor := range []int{i - 1, i + 1} {
 			if isLeftOut(neighbor) {
@@ -128,7 +130,8 @@ var wrapper = regexp.MustCompile(`^(?i:failed|error|unable|could not|couldn't|wh
 func rankClauses(words []word) {
 	const maxShortClause = 10
 	seen := map[string]bool{}
-	for from, i := 0, 0; i < len(words); i++ {
+	from := 0
+	for i := range words {
 		endsClause := strings.HasSuffix(words[i].text, ": ") || strings.HasSuffix(words[i].text, "; ")
 		if !endsClause && i < len(words)-1 {
 			continue
@@ -141,21 +144,26 @@ func rankClauses(words []word) {
 			nearest = min(nearest, w.distance)
 		}
 		text := strings.TrimRight(joined.String(), ":; ")
-		isShort, explains := len(clause) <= maxShortClause, nearest == 0
+		isShort := len(clause) <= maxShortClause
+		explains := nearest == 0
 		onlyWraps := !explains && wrapper.MatchString(text)
 		for j := range clause {
 			w := &clause[j]
 			switch {
 			case seen[text]:
-				w.rank, w.clause = 3*len(words), from
+				w.rank = 3 * len(words)
+				w.clause = from
 			case onlyWraps:
-				w.rank, w.clause = len(words)+nearest, from
+				w.rank = len(words) + nearest
+				w.clause = from
 			case !isShort:
 				w.rank = w.distance
 			case !explains:
-				w.rank, w.clause = nearest+maxShortClause, from
+				w.rank = nearest + maxShortClause
+				w.clause = from
 			}
 		}
-		seen[text], from = true, i+1
+		seen[text] = true
+		from = i + 1
 	}
 }

@@ -57,11 +57,13 @@ func (f *firewall) arriveAt(chain *nftables.Chain, w walk) walk {
 		hasPrecedence := *other.Hooknum == w.hook && *other.Priority <= *chain.Priority && other != chain
 		isBefore := *other.Hooknum == *nftables.ChainHookPrerouting || hasPrecedence
 		if w.isForNode() && isBefore && w.passes(other.Table) {
-			w.table, w.visited = other.Table, 0
+			w.table = other.Table
+			w.visited = 0
 			w.scan(other.Name)
 		}
 	}
-	w.table, w.visited = chain.Table, 0
+	w.table = chain.Table
+	w.visited = 0
 	return w
 }
 

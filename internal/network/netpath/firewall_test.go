@@ -172,6 +172,9 @@ func TestUFW(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	install := func(t *testing.T) string {
+		return fmt.Sprintf("dir=%q package=%q %s", t.TempDir(), filepath.Join(root, "bin/ufw.tar"), installUFW)
+	}
 	for _, c := range []struct {
 		name, commands string
 		local, remote  netip.Addr
@@ -184,7 +187,7 @@ func TestUFW(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			n := newTwoNodes(t)
-			n.node.shell(t, fmt.Sprintf("dir=%q package=%q %s\n%s; ufw --force enable", t.TempDir(), filepath.Join(root, "bin/ufw.tar"), installUFW, c.commands))
+			n.node.shell(t, install(t)+c.commands+"; ufw --force enable")
 			if open := n.compare(t, c.local, c.remote, 8473); open != nil {
 				t.Errorf("an allowed port: %+v", open)
 			}
@@ -198,10 +201,34 @@ func TestUFW(t *testing.T) {
 			}
 		})
 	}
+	t.Run("outgoing", func(t *testing.T) {
+		t.Parallel()
+		n := newTwoNodes(t).node
+		n.shell(t, install(t)+"ufw default allow incoming; ufw default deny outgoing; ufw --force enable")
+		send := func() (obstacle *Obstacle, err error) {
+			n.do(func() {
+				obstacle = new(Inspector).FromNode(Flow{Remote: peer4, Protocol: UDP, Port: tunnelPort})
+				var client *net.UDPConn
+				if client, err = net.DialUDP("udp", nil, &net.UDPAddr{IP: peer4.AsSlice(), Port: tunnelPort}); err == nil {
+					defer client.Close()
+					_, err = client.Write([]byte{0})
+				}
+			})
+			return obstacle, err
+		}
+		obstacle, err := send()
+		if obstacle == nil || !errors.Is(err, unix.EPERM) {
+			t.Fatalf("got %+v, and %v", obstacle, err)
+		}
+		n.shell(t, commandFor(t, fault.UFWBlocksPort, obstacle.Names))
+		if obstacle, err := send(); obstacle != nil || err != nil {
+			t.Errorf("after the step: %+v, and %v", obstacle, err)
+		}
+	})
 	t.Run("pods", func(t *testing.T) {
 		t.Parallel()
 		n := newNamespace(t)
-		n.shell(t, fmt.Sprintf("%s dir=%q package=%q %s\nufw --force enable", node, t.TempDir(), filepath.Join(root, "bin/ufw.tar"), installUFW))
+		n.shell(t, node+install(t)+"ufw --force enable")
 		inspect := func() (obstacle *Obstacle) {
 			flow := Flow{Local: netip.MustParseAddr("10.244.1.2"), Remote: netip.MustParseAddr("10.244.2.2"), Protocol: TCP}
 			n.do(func() { obstacle = new(Inspector).BetweenPods(flow) })

@@ -52,9 +52,13 @@ func (w *walk) namesForUFW() fault.Names {
 	case isForwarded || w.port == 0:
 		return nil
 	}
-	direction, source, destination := "in", networkOf(w.from), "any"
+	direction := "in"
+	source := networkOf(w.from)
+	destination := "any"
 	if !w.isForNode() {
-		direction, source, destination = "out", "any", networkOf(w.to)
+		direction = "out"
+		source = "any"
+		destination = networkOf(w.to)
 	}
 	return fault.Names{
 		fault.UFWBlank: direction, fault.SourceBlank: source, fault.DestinationBlank: destination,

@@ -67,7 +67,8 @@ func (w *walk) scan(chain string) {
 	}
 	rules, ok := w.readRules(chain)
 	if !ok {
-		w.mayBeMarked, w.mayBeUntracked = true, true
+		w.mayBeMarked = true
+		w.mayBeUntracked = true
 	}
 	for _, rule := range rules {
 		if matches, verdict := w.evaluate(chain, rule); matches != no && verdict.Chain != "" {
@@ -81,7 +82,8 @@ func (w walk) followAll(chain string) (dropped *walk) {
 	for _, isUntracked := range []bool{w.mayBeUntracked, false} {
 		for _, port := range sourcePorts {
 			form := w
-			form.isUntracked, form.sourcePort = isUntracked, port
+			form.isUntracked = isUntracked
+			form.sourcePort = port
 			if !form.isDroppedBy(chain) {
 				return nil
 			}
@@ -95,7 +97,8 @@ func (w *walk) isDroppedBy(baseChain string) bool {
 	if result := w.follow(baseChain); result != mayReturn {
 		return result == drops
 	}
-	w.dropChain, w.dropRule = baseChain, 0
+	w.dropChain = baseChain
+	w.dropRule = 0
 	chain, err := w.conn.ListChain(w.table, baseChain) // the policy may have changed since the listing
 	return err == nil && chain.Policy != nil && *chain.Policy == nftables.ChainPolicyDrop
 }
@@ -121,7 +124,8 @@ func (w *walk) follow(chain string) outcome {
 		switch verdict.Kind {
 		case expr.VerdictContinue, expr.VerdictReturn:
 		case expr.VerdictDrop:
-			w.dropChain, w.dropRule = chain, i+1
+			w.dropChain = chain
+			w.dropRule = i + 1
 			result = drops
 		case expr.VerdictJump, expr.VerdictGoto:
 			result = w.follow(verdict.Chain)

@@ -76,7 +76,8 @@ func Read(ctx context.Context, sys string, resource fault.Resource) Reading {
 	root := filepath.Join(sys, "fs/cgroup")
 	counters := countersV2[resource]
 	if _, err := os.Stat(filepath.Join(root, "cgroup.controllers")); err != nil {
-		root, counters = filepath.Join(root, controllersV1[resource]), countersV1[resource]
+		root = filepath.Join(root, controllersV1[resource])
+		counters = countersV1[resource]
 	}
 	hierarchy := os.DirFS(root)
 	reading := Reading{}
@@ -149,7 +150,8 @@ func readUses(hierarchy fs.FS, dir string, counters []counter) map[string]Use {
 }
 
 func (c counter) parse(line string) Use {
-	key, sum := "", 0.0
+	key := ""
+	sum := 0.0
 	for word := range strings.FieldsSeq(strings.ReplaceAll(line, "=", " ")) {
 		if len(c.keys) == 0 || slices.Contains(c.keys, key) {
 			number, _ := strconv.ParseFloat(word, 64)
@@ -186,7 +188,8 @@ func (r Reading) Accounts() map[Account]Use {
 		for device, use := range g.uses {
 			own := Account{g.owner, device}
 			accounts[own] = accounts[own].plus(1, use)
-			if outer := (Account{g.within, device}); g.within != (Owner{}) {
+			if g.within != (Owner{}) {
+				outer := Account{g.within, device}
 				accounts[outer] = accounts[outer].plus(-1, use)
 			}
 		}
