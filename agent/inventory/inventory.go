@@ -70,6 +70,7 @@ type Tracker struct {
 	lastChange time.Time // zero: none is shared
 	hasTrials  bool
 	missed     []*nodefiles.HangError // by the last scan
+	scanBegan  time.Time              // with its monotonic reading
 	unfinished health.Facts           // while a scan takes too long
 }
 
@@ -128,7 +129,7 @@ func (t *Tracker) LastChange() time.Time {
 }
 
 // Complete adds setup and changes to a snapshot. It asks for a scan if the snapshot has other problems than the
-// last one, if checks report another setup, or if a path responds again.
+// last one, if checks report another setup, if a path responds again, or if the clock has been set.
 func (t *Tracker) Complete(s *health.Snapshot) {
 	var reported, others health.Facts
 	for _, f := range s.Facts.Sorted() {
@@ -147,6 +148,7 @@ func (t *Tracker) Complete(s *health.Snapshot) {
 	t.mu.Lock()
 	needsScan := !slices.Equal(problems, t.problems) || !slices.Equal(reported, t.reported)
 	needsScan = needsScan || slices.ContainsFunc(t.missed, (*nodefiles.HangError).IsOver)
+	needsScan = needsScan || t.clockStepLocked(time.Now()) != 0
 	t.problems = problems
 	t.reported = reported
 	t.mu.Unlock()
@@ -187,6 +189,7 @@ func (t *Tracker) Scan() {
 		t.state = t.load()
 		t.lastGood = loadLastGood(filepath.Join(filepath.Dir(t.cfg.File), "lastgood.json"), t.cfg.Logger, time.Now().UTC())
 	}
+	isClockSet := t.followClock()
 	now := time.Now().UTC()
 	found := items{}
 	t.mu.Lock()
@@ -209,9 +212,27 @@ func (t *Tracker) Scan() {
 	trials := t.followTrials(scanned, now)
 	t.share(append(t.state.setup(found), t.shareGaps(skipped)...), trials, missed.All())
 	t.lastGood.save()
-	if isModified || t.saveFailed {
+	if isModified || isClockSet || t.saveFailed {
 		t.save()
 	}
+}
+
+// followClock moves all times if the clock has been set since the last scan, and reports whether it has.
+func (t *Tracker) followClock() bool {
+	now := time.Now()
+	t.mu.Lock()
+	step := t.clockStepLocked(now)
+	t.scanBegan = now
+	t.mu.Unlock()
+	if step != 0 {
+		t.state.move(step)
+		t.lastGood.move(step)
+	}
+	return step != 0
+}
+
+func (t *Tracker) clockStepLocked(now time.Time) time.Duration {
+	return change.ClockStep(cmp.Or(t.scanBegan, now), now)
 }
 
 // followTrials takes in the edits that a scan has found, and returns the facts about what differs from the last good state.
@@ -226,7 +247,9 @@ func (t *Tracker) followTrials(lastScan, now time.Time) health.Facts {
 	}
 	o.starts = t.cfg.Files.ProcessStarts(good.processes())
 	if t.cfg.Onsets != nil {
-		o.onsets = t.cfg.Onsets()
+		for _, onset := range t.cfg.Onsets() {
+			o.onsets = append(o.onsets, onset.Add(change.ClockStep(onset, time.Now())))
+		}
 	}
 	good.observe(o)
 	if slices.ContainsFunc(good.Trials, func(tr *trial) bool { return tr.mayBeRestarting(now) }) {

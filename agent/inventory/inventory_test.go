@@ -162,6 +162,7 @@ func TestFailedSaveIsLoggedOnceAndRepeated(t *testing.T) {
 	cfg.Logger = log.NewLogfmtLogger(&logged)
 	tracker := New(cfg)
 	tracker.state = tracker.load()
+	tracker.lastGood = loadLastGood(filepath.Join(cfg.Files.Root, "lastgood.json"), cfg.Logger, time.Now())
 	edit(t, tracker, "touch storage")
 	edit(t, tracker, "true")
 	edit(t, tracker, "rm storage; mkdir storage")

@@ -155,6 +155,15 @@ func TestHintIsTheDifferenceFromTheLastGoodState(t *testing.T) {
 			},
 			"/config.toml on n1 (good to bad), 12 days before the problem, in effect since the restart at 09:00 UTC",
 		},
+		"the clock is set back after the edit": {
+			func(s *story) {
+				s.set(forwarding, "0")
+				s.good.move(-time.Hour)
+				s.now, s.watched = s.now.Add(-time.Hour), s.good.loaded
+				s.fail(noDNS)
+			},
+			"net.ipv4.ip_forward on n1 (good to 0), 1 s before the problem",
+		},
 		"an edit that the running program has not read": {
 			func(s *story) { s.set(runtimeFile, "bad").fail(runtimeErrs) }, "",
 		},

@@ -39,6 +39,19 @@ func loadLastGood(path string, logger log.Logger, now time.Time) *lastGoodFile {
 	return f
 }
 
+// move follows a clock that has been set.
+func (f *lastGoodFile) move(step time.Duration) {
+	f.loaded = f.loaded.Add(step)
+	for _, t := range f.Trials {
+		t.Shift(step)
+		for _, moment := range []*time.Time{&t.absence.From, &t.absence.To} {
+			if !moment.IsZero() {
+				*moment = moment.Add(step)
+			}
+		}
+	}
+}
+
 // save writes the file if its content has changed.
 func (f *lastGoodFile) save() {
 	content, err := json.Marshal(f.lastGood)

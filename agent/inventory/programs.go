@@ -12,7 +12,7 @@ import (
 
 // componentPrograms are those that the components of a node run.
 var componentPrograms = map[string]change.Kind{
-	"runc": change.RuntimeFile, "crun": change.RuntimeFile, "conmon": change.RuntimeFile, "crio": change.RuntimeFile,
+	"runc": change.RuntimeFile, "crun": change.RuntimeFile, "crio": change.RuntimeFile,
 	"containerd": change.RuntimeFile, "containerd-shim-runc-v2": change.RuntimeFile,
 	"kubelet": change.KubeletFile, "k3s": change.InstallerFile, "rke2": change.InstallerFile,
 }

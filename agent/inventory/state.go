@@ -33,9 +33,7 @@ type state struct {
 	// Skipped has the paths that the last scan has left out, and when each was last scanned.
 	Skipped map[string]time.Time `json:"skipped,omitempty"`
 
-	edits []itemEdit    // what the last update has found
-	step  time.Duration // how far the clock was set before the last update
-	clock time.Time     // of the last update, with its monotonic reading
+	edits []itemEdit // what the last update has found
 }
 
 // itemEdit is a change of the digest of an item. Unlike Changes, these are never merged or left out.
@@ -52,7 +50,6 @@ func newState() *state {
 // not known, unless it is a file that no longer exists.
 func (s *state) update(found items, files nodefiles.Files, now time.Time) (isModified bool) {
 	s.edits = nil
-	s.followClock()
 	firstNew := len(s.Changes)
 	for _, subject := range slices.Sorted(maps.Keys(found)) {
 		isModified = s.take(subject, found[subject], now) || isModified
@@ -69,7 +66,7 @@ func (s *state) update(found items, files nodefiles.Files, now time.Time) (isMod
 			continue
 		}
 		if at, isRemoved := removalTime(files, key.Name); isRemoved {
-			s.add(change.Record{Change: change.Change{Key: key, Time: at, What: "removed"}}, before, now)
+			s.add(change.Record{Change: change.Change{Key: key, Time: at, What: change.Removed}}, before, now)
 			delete(s.Items, subject)
 			isModified = true
 		}
@@ -82,7 +79,7 @@ func (s *state) update(found items, files nodefiles.Files, now time.Time) (isMod
 		s.Changes = slices.DeleteFunc(s.Changes, func(r change.Record) bool { return now.Sub(r.Time) > sharedFor })
 	}
 	s.Scanned = now
-	return isModified || s.step != 0
+	return isModified
 }
 
 // take replaces an item, and reports whether the state has to be saved.
@@ -108,25 +105,18 @@ func (s *state) take(subject string, after item, now time.Time) (isModified bool
 		before.Digest = cmp.Or(before.Digest, before.Raw)
 		s.add(change.Record{Change: c, Upgrade: describeUpgrade(c.Key, before, after)}, before, now)
 	case path.IsAbs(c.Name) && s.isSinceScan(c.Name, after.Changed): // an older file has only become readable
-		c.What = "new file"
+		c.What = change.NewFile
 		s.add(change.Record{Change: c}, before, now)
 	}
 	s.Items[subject] = after
 	return isOfEarlierVersion || before.Digest != after.Digest || before.Raw != after.Raw
 }
 
-// followClock moves all times if the clock has been set since the last update.
-func (s *state) followClock() {
-	now := time.Now()
-	s.step = change.ClockStep(cmp.Or(s.clock, now), now)
-	s.clock = now
-	if s.step != 0 {
-		s.move(s.step)
-	}
-}
-
+// move follows a clock that has been set.
 func (s *state) move(step time.Duration) {
-	s.Scanned = s.Scanned.Add(step)
+	if !s.Scanned.IsZero() {
+		s.Scanned = s.Scanned.Add(step)
+	}
 	for i := range s.Changes {
 		s.Changes[i].Move(step)
 	}
