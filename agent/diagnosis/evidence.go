@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -59,6 +60,12 @@ func (e *LastError) Evidence() []Evidence {
 	}
 	line := strings.TrimPrefix(e.Text, string(LabelError)+": ") // many programs print this label, too
 	return []Evidence{{Label: LabelError, Text: line, Source: "in " + e.Source + " on " + text.List(e.allNodes(), 3)}}
+}
+
+// IsAmong reports whether some evidence already has the error. That is false if e is nil.
+func (e *LastError) IsAmong(evidence []Evidence) bool {
+	own := e.Evidence()
+	return len(own) > 0 && slices.ContainsFunc(evidence, func(other Evidence) bool { return other.Text == own[0].Text })
 }
 
 // WithEvidence returns a sentence followed by its evidence, for where there is only one line.

@@ -27,7 +27,7 @@ func EvidenceLines(to screen.Screen, indent string, evidence []diagnosis.Evidenc
 
 // addEvidence adds what says why a group fails, below its headline. The best line stays longest on a short screen:
 // an error, or else the details, which then have the answer of the program.
-func (w *statusWriter) addEvidence(g *diagnosis.Group, headline *block) {
+func (w *statusWriter) addEvidence(g *diagnosis.Group, heading *block) {
 	lines := g.Evidence()
 	hasDetailsAsReason := g.LongDetails() != "" && g.Log == nil
 	for i, e := range lines {
@@ -38,7 +38,7 @@ func (w *statusWriter) addEvidence(g *diagnosis.Group, headline *block) {
 		case i == 0 || e.Label == diagnosis.LabelError || e.Label != lines[i-1].Label:
 			urgency = evidence
 		}
-		w.add(urgency, headline, labelled(w.Screen, "", e.Label, e.Sentence()))
+		w.add(urgency, heading, labelled(w.Screen, "", e.Label, e.Sentence()))
 	}
 	if g.LongDetails() == "" {
 		return
@@ -47,5 +47,5 @@ func (w *statusWriter) addEvidence(g *diagnosis.Group, headline *block) {
 	if hasDetailsAsReason {
 		urgency = reason
 	}
-	w.add(urgency, headline, labelled(w.Screen, "", "Details", g.LongDetails()))
+	w.add(urgency, heading, labelled(w.Screen, "", "Details", g.LongDetails()))
 }

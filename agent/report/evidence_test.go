@@ -38,6 +38,7 @@ Error:     swap is on (in kubelet.service on b)
 `
 	to := screen.Screen{Width: 80, Height: 24}
 	indented := "  " + strings.ReplaceAll(strings.TrimSuffix(evidence, "\n"), "\n", "\n  ") + "\n"
+	onB := diagnosis.Problem{Node: "b", Result: health.Result{Log: &g.OtherLogs[0].LogLine}}
 	event := history.Event{Kind: history.Cause, Text: g.Text, Log: g.Log, OtherLogs: g.OtherLogs}
 	for name, test := range map[string]struct{ got, want string }{
 		"cause":    {TextFor(&diagnosis.Status{Causes: []diagnosis.Cause{{Group: g}}}, to), "CAUSE: kubelet does not answer: connection refused\n" + evidence + "On a and b"},
@@ -45,6 +46,13 @@ Error:     swap is on (in kubelet.service on b)
 		"beside a cause": {
 			TextFor(&diagnosis.Status{Causes: make([]diagnosis.Cause, 1), Unexplained: []diagnosis.Group{g}}, to),
 			"a, b\n" + indented,
+		},
+		"node": {
+			ResultsTextFor(&diagnosis.Status{Causes: []diagnosis.Cause{{Group: g}}, Problems: []diagnosis.Problem{onB}}, nil, to),
+			"connection refused\n" + evidence + "\nSINCE",
+		},
+		"node without a cause": {
+			ResultsTextFor(&diagnosis.Status{Problems: []diagnosis.Problem{onB}}, nil, to), "\n  Error:     swap is on (in kubelet.service on b)\n",
 		},
 		"history": {History(to, []history.Event{event}), "kubelet does not answer\n" + indented},
 	} {

@@ -15,7 +15,8 @@ type Measurement struct {
 	Text    string `json:"text"` // such as "usage 84 % (limit 85 %)"
 }
 
-// ResultsText returns the problems of a node as its checks report them, including ignored ones, for pipes and files.
+// ResultsText returns the evidence of the causes that concern a node, and its problems as its checks report them,
+// including ignored ones. It is for pipes and files.
 func ResultsText(s *diagnosis.Status) string { return ResultsTextFor(s, nil, screen.Screen{}) }
 
 // ResultsTextFor is ResultsText for a screen, followed by measurements. It omits the last rows if they do not fit.
@@ -30,14 +31,29 @@ func ResultsTextFor(s *diagnosis.Status, measured []Measurement, to screen.Scree
 			b.WriteString("These are its last known results.\n")
 		}
 	}
+	var shown []diagnosis.Evidence
+	for i := range s.Causes {
+		c := &s.Causes[i]
+		if evidence := c.Evidence(); len(evidence) > 0 {
+			b.WriteString("\n" + causeHeadline(to, c) + EvidenceLines(to, "", evidence))
+			shown = append(shown, evidence...)
+		}
+	}
 	if len(problems) > 0 {
 		var cells screen.Table
 		cells.Add("SINCE", "STATUS", "CHECK", "SUBJECT", "REASON")
 		for _, p := range problems {
 			status := to.Status(p.Status, p.Status.String())
-			cells.Add(s.Clock(p.Start()), status, printable(p.Check), printable(p.Subject), printable(diagnosis.WithEvidence(p.Reason, p.LastError().Evidence())))
+			cells.Add(s.Clock(p.Start()), status, printable(p.Check), printable(p.Subject), printable(p.Reason))
 		}
-		b.WriteString("\n" + cells.Layout(to))
+		rows := cells.Rows(to)
+		b.WriteString("\n" + rows[0])
+		for i := range problems {
+			b.WriteString(rows[i+1])
+			if logged := problems[i].LastError(); !logged.IsAmong(shown) {
+				b.WriteString(EvidenceLines(to, "  ", logged.Evidence()))
+			}
+		}
 	}
 	if len(measured) > 0 {
 		var cells screen.Table

@@ -75,13 +75,17 @@ func (w *statusWriter) addHeadline() {
 		return
 	}
 	first := &s.Unexplained[0]
-	headline := w.add(essential, nil, w.line("", label(w.Screen, s.Status)+w.headline(first)))
-	w.addEvidence(first, headline)
+	heading := w.add(essential, nil, w.line("", label(w.Screen, s.Status)+headline(w.Screen, first)))
+	w.addEvidence(first, heading)
 }
 
 // headline returns the text of a group in bold, and its details if they are short.
-func (w *statusWriter) headline(g *diagnosis.Group) string {
-	return w.Bold(printable(g.Text)) + printable(strings.TrimPrefix(g.Headline(), g.Text))
+func headline(to screen.Screen, g *diagnosis.Group) string {
+	return to.Bold(printable(g.Text)) + printable(strings.TrimPrefix(g.Headline(), g.Text))
+}
+
+func causeHeadline(to screen.Screen, c *diagnosis.Cause) string {
+	return to.Wrap(to.Status(c.Severity, "CAUSE:")+" "+headline(to, &c.Group), "  ") + "\n"
 }
 
 // label is "WARNING: " in the colour of the status.
@@ -113,7 +117,7 @@ func (w *statusWriter) addCause(c *diagnosis.Cause) {
 }
 
 func (w *statusWriter) addHeading(c *diagnosis.Cause) *block {
-	lines := w.line("  ", w.Status(c.Severity, "CAUSE:")+" "+w.headline(&c.Group))
+	lines := causeHeadline(w.Screen, c)
 	var heading *block
 	switch before := len(w.causes); {
 	case before == 0:

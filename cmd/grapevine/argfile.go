@@ -21,7 +21,7 @@ func expandArgFiles(args []string) ([]string, error) {
 			return args, nil
 		}
 		if files == maxArgFiles {
-			return nil, fmt.Errorf("%s: the limit is %d files with arguments; does one name itself?", args[i], maxArgFiles)
+			return nil, fmt.Errorf("%s: the limit is %d files with arguments; check whether one names itself", args[i], maxArgFiles)
 		}
 		content, err := plaintext.ReadFile(args[i][1:], limited.SettingsFile)
 		if err != nil {

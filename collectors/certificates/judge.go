@@ -78,7 +78,7 @@ func judgeExpiry(r *check.Report, subject *check.Subject, f *file, cert *x509.Ce
 	case left <= 0:
 		subject.Critical("expired %s ago: on %s", text.Duration(-left), text.Time(cert.NotAfter)).Is(f.form()).HarmSince(cert.NotAfter)
 	case r.Now().Before(cert.NotBefore):
-		subject.Critical("is not valid yet: it will be on %s; is the clock of this node right?", text.Time(cert.NotBefore)).Blames(fault.Clock)
+		subject.Critical("is not valid yet: it will be on %s; check the clock of this node", text.Time(cert.NotBefore)).Blames(fault.Clock)
 	default:
 		subject.Limit(left.Seconds(), limit.ForLifetime(lifetime), "expires in %s: on %s", text.Time(cert.NotAfter)).Is(f.form()).Breaks()
 	}

@@ -30,7 +30,7 @@ func etcd() dashboard {
 			{title: "What etcd waits for", height: 8, panels: []panel{
 				graph("WAL fsync, 99th percentile", "Duration of the fsyncs of the write-ahead log. etcd recommends less than 10 ms. If it is high, the disk is slow.", "s",
 					withLegend(now("grapevine_etcd_wal_fsync_p99_seconds", e), "{{node}} {{endpoint}}")).limits(steps{{0, good}, {0.5, warn}, {1, bad}}).runbook("etcd"),
-				graph("Disk below etcd, write and fsync", "The same disks, measured by the agent: time to write and fsync 4 KiB.", "s",
+				graph("etcd's disk, write and fsync", "The same disks, measured by the agent: time to write and fsync 4 KiB.", "s",
 					withLegend(now("grapevine_disk_fsync_last_duration_seconds", "mountpoint, device")+" and on (cluster, node) "+now("grapevine_etcd_up", e), "{{node}} {{mountpoint}}")).limits(over(0.1, 1)).runbook("disk"),
 				graph("Backend commit, 99th percentile", "Duration of database commits. etcd recommends less than 25 ms.", "s",
 					withLegend(now("grapevine_etcd_backend_commit_p99_seconds", e), "{{node}} {{endpoint}}")).limits(steps{{0, good}, {0.5, warn}, {1, bad}}),

@@ -26,7 +26,7 @@ func (s *survey) findings() []finding {
 	var all []finding
 	lost := s.view.Partition.OtherSide
 	if len(lost) > 0 {
-		all = append(all, finding{Status: health.Critical, Text: fmt.Sprintf("The network is partitioned: %s on this side, %d on the other", text.Plural(len(s.view.Nodes)-len(lost), "node"), len(lost))})
+		all = append(all, finding{Status: health.Critical, Text: fmt.Sprintf("%d of %d nodes became unreachable at the same time", len(lost), len(s.view.Nodes))})
 	}
 	explained := map[string]bool{} // nodes of which everything is said
 	for i := range s.view.Nodes {

@@ -95,15 +95,11 @@ func (p *nodePage) removeRepeatedErrors(causes []diagnosis.Cause) {
 	for i := range p.Results {
 		r := &p.Results[i]
 		for j := range causes {
-			if r.Log != nil && hasError(causes[j].Evidence(), r.Log) {
+			if r.Log.IsAmong(causes[j].Evidence()) {
 				r.Log = nil
 			}
 		}
 	}
-}
-
-func hasError(evidence []diagnosis.Evidence, logged *diagnosis.LastError) bool {
-	return slices.ContainsFunc(evidence, func(e diagnosis.Evidence) bool { return e.Text == logged.Evidence()[0].Text })
 }
 
 // reportedResults are results as the node itself has them.

@@ -117,7 +117,7 @@ func around(p *history.Problem, now time.Time) timeRange {
 
 // OtherEvidence returns the evidence of a problem at the time of the cause, unless the cause has the same error.
 func (c pastCause) OtherEvidence(p *history.Problem) []diagnosis.Evidence {
-	if p.Log != nil && hasError(c.Evidence(), p.Log) {
+	if p.Log.IsAmong(c.Evidence()) {
 		return nil
 	}
 	return p.Evidence()
