@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -43,28 +42,6 @@ type DifferenceHint struct {
 	Before string    `json:"before,omitempty"` // what it had before
 }
 
-func (c ChangeHint) String() string {
-	when := "at about that time"
-	if c.SecondsBefore >= 1 {
-		when = text.Duration(time.Duration(c.SecondsBefore)*time.Second) + " before"
-	} else if !c.Noticed {
-		when = "just before"
-	}
-	return fmt.Sprintf("Changed %s on %s: %s", when, text.List(c.Nodes, 2), c.Change)
-}
-
-func (d DifferenceHint) String() string {
-	who := fmt.Sprintf("These %d nodes, and none of the %d healthy ones, have", d.Failing, d.Healthy)
-	if d.Failing == 1 {
-		who = fmt.Sprintf("This node, and none of the %d healthy ones, has", d.Healthy)
-	}
-	contrast := "others: " + d.Usual
-	if d.Before != "" {
-		contrast = "since " + d.Since.UTC().Format("15:04") + " UTC; before: " + d.Before
-	}
-	return fmt.Sprintf("%s %s %s (%s)", who, d.Title(), d.Value, contrast)
-}
-
 // Text says what was changed, where and when. It has no label.
 func (c ChangeHint) Text() string {
 	when := "at about the time of the problem"
@@ -93,24 +70,6 @@ func (d DifferenceHint) Text() string {
 
 // Count is the number of hints.
 func (h Hints) Count() int { return len(h.Changes) + len(h.Differences) }
-
-// Lines returns a sentence for each hint. The best change and the best difference come first.
-func (h Hints) Lines() (lines []string) {
-	for i := range max(len(h.Changes), len(h.Differences)) {
-		if i < len(h.Changes) {
-			lines = append(lines, h.Changes[i].String())
-		}
-		if i < len(h.Differences) {
-			lines = append(lines, h.Differences[i].String())
-		}
-	}
-	return lines
-}
-
-// After returns a sentence, followed by the hints.
-func (h Hints) After(sentence string) string {
-	return strings.Join(append([]string{sentence}, h.Lines()...), ". ")
-}
 
 // roots returns the groups that follow from no other one.
 func (s *Status) roots() (roots []*Group) {
