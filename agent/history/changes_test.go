@@ -63,7 +63,8 @@ func TestRepeatsAndMissedChanges(t *testing.T) {
 	if err != nil || len(events) != 2 || events[1].Text != "this node has missed 3 changes on n: ask n" || !events[1].LacksChanges() {
 		t.Fatalf("%v: %+v", err, events)
 	}
-	if rows := Changes(events); len(rows) != 1 || rows[0].Text != "a (1 to 0), the last of 2 changes in 90 s" || rows[0].From.Sub(began).Round(time.Second) != 90*time.Second {
+	rows := Changes(events)
+	if len(rows) != 1 || rows[0].Text != "a (1 to 0), the last of 2 changes in 90 s" || rows[0].From.Sub(began).Round(time.Second) != 90*time.Second {
 		t.Errorf("the rows are %+v", rows)
 	}
 }

@@ -123,7 +123,8 @@ func TestRenewalByItsProgram(t *testing.T) {
 func TestCredentialsAfterAnUpgrade(t *testing.T) {
 	tracker := newTracker(t)
 	const downgrade = `sed -i -E 's/"(content|stamp)":"[^"]*",//g; s/,"issue":\{[^}]*\}//g' inventory.json; `
-	if got := edit(t, New(tracker.cfg), downgrade+"touch etc/kubernetes/kubelet.conf"); !slices.Equal(got, []string{"/etc/kubernetes/kubelet.conf (written again)"}) {
+	got := edit(t, New(tracker.cfg), downgrade+"touch etc/kubernetes/kubelet.conf")
+	if !slices.Equal(got, []string{"/etc/kubernetes/kubelet.conf (written again)"}) {
 		t.Errorf("got %q", got)
 	}
 }

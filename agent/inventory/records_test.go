@@ -60,7 +60,8 @@ func TestTimesFollowTheClock(t *testing.T) {
 	s.update(items{"manifest /a": {Digest: "2", Changed: noon}}, files, noon)
 	s.move(-time.Hour)
 	corrected := noon.Add(-time.Hour)
-	s.update(items{"manifest /a": {Digest: "2", Changed: noon}, "manifest /b": {Digest: "1", Changed: corrected.Add(time.Second)}}, files, corrected.Add(time.Minute))
+	found := items{"manifest /a": {Digest: "2", Changed: noon}, "manifest /b": {Digest: "1", Changed: corrected.Add(time.Second)}}
+	s.update(found, files, corrected.Add(time.Minute))
 	got := []time.Time{s.Items["manifest /a"].Changed}
 	for _, r := range s.Changes {
 		got = append(got, r.Time)
