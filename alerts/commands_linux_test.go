@@ -56,7 +56,7 @@ var endsBy = map[string]*regexp.Regexp{
 	"nc":            regexp.MustCompile(` -w \d`),
 	"pidstat":       regexp.MustCompile(` \d+ \d+$`),
 	"ping":          regexp.MustCompile(` -c \d`),
-	"systemctl":     regexp.MustCompile(`^systemctl (enable|reload|reset-failed|restart|show|start|stop) | --no-pager`),
+	"systemctl":     regexp.MustCompile(`^systemctl (--no-block )?(enable|reload|reset-failed|restart|show|start|stop) | --no-pager`),
 	"systemd-cgtop": regexp.MustCompile(` -n \d`),
 	"tcpdump":       regexp.MustCompile(` -c \d`),
 	"top":           regexp.MustCompile(` -b.* -n \d`),

@@ -6,11 +6,9 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
-	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 // Step is one thing to do.
@@ -34,15 +32,24 @@ type Cause struct {
 	Fault   *fault.Kind
 	Form    fault.Form
 	Subject string
-	Nodes   []string // that have it
-	Node    Node     // the one to begin with
-	Server  Node     // a node of the control plane that answers; without a name, none is known
-	Peer    string   // address of the node that Node does not reach; empty: not known
+	Nodes   []Node // that have it
+	Node    Node   // the one to begin with
+	Server  Node   // a node of the control plane that answers; without a name, none is known
+	Peer    string // address of the node that Node does not reach; empty: not known
 	// EtcdMembers is how many members etcd has; 0: not known.
 	EtcdMembers int
-	Names       fault.Names     // for the blanks in commands
-	IsFromAfar  bool            // another node than Node has reported the fault and Names
-	Log         *health.LogLine // that Node has found; may be nil
+	Names       fault.Names // for the blanks in commands
+	IsFromAfar  bool        // another node than Node has reported the fault and Names
+
+	// Situations are those that only the whole cluster shows, such as fault.NoQuorum.
+	Situations []fault.Situation
+	Errors     []Error
+	Changes    []Change // the most probable reason first
+}
+
+// Error is a line from a log that says why something fails. Its text is shown above the steps.
+type Error struct {
+	Nodes []Node // that have it
 }
 
 // NamesSubject reports whether the steps for a fault are about its subject. Those cannot be taken for
@@ -55,22 +62,10 @@ var ofSubject = regexp.MustCompile(`\{(subject|host|namespace|name)\}`)
 
 // For returns what to do about a cause, in this order, and what to avoid.
 func For(c *Cause) (steps []Step, avoid string) {
-	templates := c.templates()
 	w := writer{cause: c}
-	if c.hasExited() {
-		w.write(fault.Step{On: fault.OneFaultyNode, Does: fault.Fix, Text: "Correct what the last error names. A restart alone does not help"})
-	}
-	for _, template := range templates {
-		if !c.isDone(template) && !w.write(template) {
-			break // the next steps may depend on this one
-		}
-	}
-	if !c.hasExited() && slices.ContainsFunc(templates, c.isDone) {
-		sentence := "If the problem lasts, correct what the last error names"
-		if len(w.steps) == 0 {
-			sentence = "Correct what the last error names"
-		}
-		w.write(fault.Step{On: fault.OneFaultyNode, Does: fault.Fix, Text: sentence})
+	w.followEvidence()
+	if c.isIn(fault.NoQuorum) {
+		w.writeAll(lastResorts[c.Node.Installer])
 	}
 	avoid = c.Fault.Avoid
 	for _, situation := range slices.Sorted(maps.Keys(c.Fault.AvoidIf)) {
@@ -83,21 +78,10 @@ func For(c *Cause) (steps []Step, avoid string) {
 
 // templates returns the steps for the installation and the situation of the cause.
 func (c *Cause) templates() []fault.Step {
-	return slices.DeleteFunc(slices.Clone(stepsOn(c.Node.Installer, c.Fault, c.form())), func(s fault.Step) bool {
+	return c.followService(slices.DeleteFunc(slices.Clone(stepsOn(c.Node.Installer, c.Fault, c.form())), func(s fault.Step) bool {
 		isForOthers := s.If != 0 && !c.isIn(s.If)
 		return isForOthers || c.isIn(s.Unless)
-	})
-}
-
-func (c *Cause) hasExited() bool { return c.Log != nil && c.Log.Fatal }
-
-// isDone reports whether a step only shows a log in which the agent has found the error.
-func (c *Cause) isDone(s fault.Step) bool {
-	verb, program := distro.Action(strings.Trim(s.Command, "{}")).Split()
-	isRead := slices.ContainsFunc(c.Fault.LogsFor(c.Form), func(log fault.Log) bool { return log.Program == program })
-	showsLog := verb == distro.ShowLog && isRead
-	isReplaced := showsLog || s.Unless == fault.LogIsRead
-	return c.Log != nil && isReplaced
+	}))
 }
 
 func (c *Cause) isIn(situation fault.Situation) bool {
@@ -115,8 +99,10 @@ func (c *Cause) isIn(situation fault.Situation) bool {
 	case fault.NoEtcd:
 		isKnown := c.Node.Installation != distro.Installation{}
 		return isKnown && c.Node.Etcdctl == "" && c.Form != fault.EtcdData
+	case fault.ErrorIsKnown:
+		return len(c.Errors) > 0
 	}
-	return false
+	return slices.Contains(c.Situations, situation)
 }
 
 // form returns the form of the fault. A fault of the agent itself needs other steps where Grapevine runs in pods.

@@ -60,54 +60,54 @@ func TestStepsFitTheNode(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		cause Cause
-		want  []Step
+		want  [][2]string
 	}{
-		{"another data directory", Cause{Fault: fault.CRIKind, Node: moved}, []Step{
-			{"On n1: Restart the container runtime. Pods keep running.", "systemctl restart k3s-agent"},
-			{"On n1: If the runtime stops or hangs again, read its log.", "tail -n 30 /data/k3s/agent/containerd/containerd.log"},
+		{"another data directory", Cause{Fault: fault.CRIKind, Form: fault.Hangs, Node: moved}, [][2]string{
+			{"On n1: Restart the container runtime. Pods keep running.", "systemctl --no-block restart k3s-agent"},
+			{"On n1: If the container runtime hangs again, read its log.", "tail -n 30 /data/k3s/agent/containerd/containerd.log"},
 		}},
-		{"a worker of k3s", Cause{Fault: fault.KubeletKind, Node: node("k3s", false)}, []Step{
-			{"On n1: Restart the kubelet. Pods keep running.", "systemctl restart k3s-agent"},
+		{"a worker of k3s", Cause{Fault: fault.KubeletKind, Form: fault.NotRunning, Node: node("k3s", false)}, [][2]string{
+			{"On n1: Start the kubelet. Pods keep running.", "systemctl --no-block restart k3s-agent"},
 			{"On n1: If the kubelet stops again, read its log.", "journalctl --no-pager -u k3s-agent -n 50"},
 		}},
-		{"etcd as a service", Cause{Fault: fault.EtcdKind, Form: fault.Hangs, Node: kubespray}, []Step{
-			{"On n1: Restart only this etcd member. Pods keep running.", "systemctl restart etcd"},
+		{"etcd as a service", Cause{Fault: fault.EtcdKind, Form: fault.Hangs, Node: kubespray}, [][2]string{
+			{"On n1: Restart only this etcd member. Pods keep running.", "systemctl --no-block restart etcd"},
 			{"On n1: If etcd hangs again, read its log.", "journalctl --no-pager -u etcd -n 50"},
 			{"On n1: Wait until etcd has started. Then see whether the members are healthy.", "etcdctl endpoint health --cluster"},
 		}},
-		{"etcd as a service that has stopped", Cause{Fault: fault.EtcdKind, Form: fault.NotRunning, Node: kubespray}, []Step{
-			{"On n1: Start etcd. Pods keep running.", "systemctl restart etcd"},
+		{"etcd as a service that has stopped", Cause{Fault: fault.EtcdKind, Form: fault.NotRunning, Node: kubespray}, [][2]string{
+			{"On n1: Start etcd. Pods keep running.", "systemctl --no-block restart etcd"},
 			{"On n1: If etcd stays down, read its log, repair the error, and start it again.", "journalctl --no-pager -u etcd -n 50"},
 		}},
-		{"one service for all", Cause{Fault: fault.CertificatesKind, Node: node("k3s", true)}, []Step{
-			{"On n1: Renew the certificates. Pods keep running. The whole control plane of this node restarts.", "systemctl restart k3s"},
+		{"one service for all", Cause{Fault: fault.CertificatesKind, Node: node("k3s", true)}, [][2]string{
+			{"On n1: Renew the certificates. Pods keep running. The whole control plane of this node restarts.", "systemctl --no-block restart k3s"},
 		}},
-		{"etcdctl needs certificates", Cause{Fault: fault.EtcdDiskKind, Node: node("k3s", true)}, []Step{
+		{"etcdctl needs certificates", Cause{Fault: fault.EtcdDiskKind, Node: node("k3s", true), Situations: []fault.Situation{fault.UnknownLeader}}, [][2]string{
 			{"On n1: See what else writes to the disk, and stop it. If nothing does, the disk is failing, or too slow for etcd.", "pidstat -d 5 1"},
 			{"On n1: If this node has the etcd leader, find the ID of another member. Install etcdctl if it is missing.", `etcdctl() { command etcdctl --cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt --cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt --key=/var/lib/rancher/k3s/server/tls/etcd/client.key "$@"; }; etcdctl endpoint status --cluster -w table`},
 			{"On n1: Make the other member the etcd leader.", "etcdctl move-leader ID"},
 		}},
-		{"a control plane of somebody else", Cause{Fault: fault.SchedulerKind, Node: node("managed", false)}, []Step{
+		{"a control plane of somebody else", Cause{Fault: fault.SchedulerKind, Node: node("managed", false)}, [][2]string{
 			{askProvider, ""},
 		}},
-		{"a worker complains of the API server", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "10.0.0.9:6443", Node: node("kubeadm", false), Server: server}, []Step{
+		{"a worker complains of the API server", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "10.0.0.9:6443", Node: node("kubeadm", false), Server: server}, [][2]string{
 			{"On cp-1: Restart kube-apiserver.", "crictl stop $(crictl ps -q --name '^kube-apiserver$')"},
 			{"On cp-1: If kube-apiserver hangs again, read its log.", "ls -t /var/log/pods/kube-system_kube-*/kube-apiserver/*.log | head -1 | xargs -r tail -n 30"},
 		}},
-		{"a worker complains of its load balancer", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "127.0.0.1:6444", Node: node("k3s", false), Server: node("k3s", true)}, []Step{
-			{"On n1: Restart kube-apiserver. Pods keep running. The whole control plane of this node restarts.", "systemctl restart k3s"},
+		{"a worker complains of its load balancer", Cause{Fault: fault.APIServerKind, Form: fault.Hangs, Subject: "127.0.0.1:6444", Node: node("k3s", false), Server: node("k3s", true)}, [][2]string{
+			{"On n1: Restart kube-apiserver. Pods keep running. The whole control plane of this node restarts.", "systemctl --no-block restart k3s"},
 			{"On n1: If kube-apiserver hangs again, read its log.", "journalctl --no-pager -u k3s -n 50"},
 		}},
-		{"kube-proxy in a pod", Cause{Fault: fault.ServiceKind, Form: fault.IPTables, Node: node("kubeadm", false)}, []Step{
-			{"Where kubectl works: Restart kube-proxy on n1. It writes its rules again.", "kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=n1"},
+		{"kube-proxy in a pod", Cause{Fault: fault.ServiceKind, Form: fault.IPTables, Node: node("kubeadm", false)}, [][2]string{
+			{"Where kubectl works: Restart kube-proxy on n1. It writes its rules again.", "kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=n1 --timeout=1m"},
 			{"On n1: See whether kube-proxy has written its rules.", "iptables-save | grep -c KUBE-SVC"},
 		}},
-		{"several nodes", Cause{Fault: fault.CRIKind, Nodes: []string{"n1", "n2"}, Node: node("kubeadm", false)}, []Step{
-			{"On n1 and n2, one after the other: Restart the container runtime. Pods keep running.", "systemctl restart containerd"},
-			{"On n1 and n2: If the runtime stops or hangs again, read its log.", "journalctl --no-pager -u containerd -n 30"},
+		{"several nodes", Cause{Fault: fault.CRIKind, Form: fault.Hangs, Nodes: []Node{{Name: "n1"}, {Name: "n2"}}, Node: node("kubeadm", false)}, [][2]string{
+			{"On n1 and n2: Restart the container runtime. Pods keep running.", "systemctl --no-block restart containerd"},
+			{"On n1 and n2: If the container runtime hangs again, read its log.", "journalctl --no-pager -u containerd -n 30"},
 		}},
 	} {
-		if got, _ := For(&tc.cause); !slices.Equal(got, tc.want) {
+		if got, _ := For(&tc.cause); !slices.EqualFunc(got, tc.want, func(s Step, want [2]string) bool { return [2]string{s.Text, s.Command} == want }) {
 			t.Errorf("%s:\n%q, want\n%q", tc.name, got, tc.want)
 		}
 	}
@@ -115,7 +115,7 @@ func TestStepsFitTheNode(t *testing.T) {
 
 // The database is compacted for all members at once: on the second one, the command would fail.
 func TestStepsForTheWholeClusterAreDoneOnce(t *testing.T) {
-	steps, _ := For(&Cause{Fault: fault.EtcdKind, Form: fault.QuotaUsed, Nodes: []string{"n1", "n2", "n3"}, Node: Node{Name: "n1"}})
+	steps, _ := For(&Cause{Fault: fault.EtcdKind, Form: fault.QuotaUsed, Nodes: nodesOf("", "n1", "n2", "n3"), Node: Node{Name: "n1"}})
 	isElsewhere := func(s Step) bool { return !strings.HasPrefix(s.Text, "On n1: ") }
 	if len(steps) != 3 || slices.ContainsFunc(steps, isElsewhere) {
 		t.Errorf("the steps are %q", steps)
@@ -138,13 +138,13 @@ func TestSentenceAboutPodsFitsTheCommand(t *testing.T) {
 			}
 		}
 	}
-	steps, _ := For(&Cause{Fault: fault.CRIKind, Node: talos})
+	steps, _ := For(&Cause{Fault: fault.CRIKind, Form: fault.Hangs, Node: talos})
 	if reboots == 0 || steps[0].Command != "talosctl -n 10.0.0.1 logs cri --tail 50" {
 		t.Errorf("%d reboots; for the runtime: %q", reboots, steps)
 	}
 
-	steps, _ = For(&Cause{Fault: fault.CRIKind, Node: Node{Name: "n1", Installation: distro.Installation{Runtime: "docker"}}})
-	if want := (Step{"On n1: Restart the container runtime. The pods of the node may end.", "systemctl restart docker"}); steps[0] != want {
+	steps, _ = For(&Cause{Fault: fault.CRIKind, Form: fault.Hangs, Node: Node{Name: "n1", Installation: distro.Installation{Runtime: "docker"}}})
+	if want := (Step{"On n1: Restart the container runtime. The pods of the node may end.", "systemctl --no-block restart docker", fault.Restart}); steps[0] != want {
 		t.Errorf("with Docker: %q", steps[0])
 	}
 }
@@ -206,7 +206,7 @@ func TestCommandsFitTheInstallation(t *testing.T) {
 		"the CA of Talos":            {Cause{Fault: fault.CertificatesKind, Form: fault.Authority, Node: node("talos", true)}, "--talos=false --dry-run=false", "reboot"},
 		"no server is known":         {Cause{Fault: fault.SchedulerKind, Node: node("k3s", false)}, "On a node of the control plane", "k3s-agent"},
 		"ctr of RKE2":                {Cause{Fault: fault.CRIKind, Form: fault.NoPodImage, Node: node("rke2", false)}, "crictl.yaml; ctr --address", "`ctr"},
-		"a slow kubelet":             {Cause{Fault: fault.KubeletKind, Form: fault.Unexplained, Node: node("kubeadm", false)}, "top -b", "Restart the kubelet"},
+		"a slow kubelet":             {Cause{Fault: fault.KubeletKind, Node: node("kubeadm", false)}, "top -b", "Restart the kubelet"},
 	} {
 		steps, _ := For(&tc.cause)
 		if got := prose(steps); !strings.Contains(got, tc.has) || strings.Contains(got, tc.lacks) {

@@ -119,7 +119,7 @@ func (own traits) whyNotTyped(c *Cause, s Step) string {
 			return "by " + traitsTable + ", there is no " + program
 		}
 	}
-	if c.Node.Pod && strings.Contains(s.Command, "systemctl restart grapevine") {
+	if c.Node.Pod && strings.Contains(s.Command, "restart grapevine") {
 		return "the agent is no service"
 	}
 	if c.Node.Installer != "talos" {
@@ -194,7 +194,7 @@ func TestAllProceduresAreUsed(t *testing.T) {
 		for key := range own {
 			usesIt := func(c Cause) bool {
 				isAboutIt := key.fault == fault.Any || key.fault == c.Fault.Name
-				return isAboutIt && c.Node.Installer == installer && c.Form == key.form
+				return isAboutIt && c.Node.Installer == installer && slices.Contains([]fault.Form{c.Form, anyForm}, key.form)
 			}
 			if !slices.ContainsFunc(all, usesIt) {
 				t.Errorf("%s: %v is not declared", installer, key)

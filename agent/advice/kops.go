@@ -9,16 +9,17 @@ var kopsProcedures = procedures{
 	{fault.Certificates, fault.KubeletClient}: kopsReplaceNode,
 	{fault.Certificates, fault.KubeletServer}: kopsReplaceNode,
 	{fault.Certificates, fault.Authority}: {
-		{Text: "Where kops works: Add new CAs. This replaces all nodes, as do steps 3 and 5", Command: "kops create keypair all" + kopsRollOut},
-		{Text: "Give the new CA to all clients of the API", Command: "kops export kubeconfig"},
-		{Text: "Sign with the new CAs", Command: "kops promote keypair all" + kopsRollOut},
-		{Text: "Get new credentials for all administrators", Command: "kops export kubeconfig --admin"},
-		{Text: "Stop trusting the old CAs", Command: "kops distrust keypair all" + kopsRollOut},
+		{Does: fault.Fix, Text: "Where kops works: Add new CAs. This replaces all nodes, as do steps 3 and 5", Command: "kops create keypair all" + kopsRollOut},
+		{Does: fault.Fix, Text: "Give the new CA to all clients of the API", Command: "kops export kubeconfig"},
+		{Does: fault.Fix, Text: "Sign with the new CAs", Command: "kops promote keypair all" + kopsRollOut},
+		{Does: fault.Fix, Text: "Get new credentials for all administrators", Command: "kops export kubeconfig --admin"},
+		{Does: fault.Fix, Text: "Stop trusting the old CAs", Command: "kops distrust keypair all" + kopsRollOut},
 	},
 }
 
 var kopsReplaceNode = []fault.Step{
 	{
+		Does:    fault.Fix,
 		Text:    "Where kops works: Replace {node}, because kOps issues certificates when it sets up a node. This drains the node and deletes its machine. Replace one node at a time",
 		Command: "kops delete instance {node} --yes",
 	},

@@ -10,6 +10,7 @@ var managedProcedures = procedures{
 
 var drainNode = fault.Step{
 	On:      fault.Kubectl,
+	Does:    fault.Fix,
 	Text:    "Move the pods away from {node}",
 	Command: "kubectl drain {node} --ignore-daemonsets --delete-emptydir-data --timeout=5m",
 }

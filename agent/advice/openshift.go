@@ -7,7 +7,7 @@ var openshiftProcedures = procedures{
 	{fault.Certificates, fault.Authority}: openshiftRenewal,
 	{fault.Certificates, fault.KubeletClient}: {
 		{On: fault.Kubectl, Text: "See the requests of node-bootstrapper, and find the pending one for {node}", Command: "kubectl describe csr"},
-		{On: fault.Kubectl, Text: "Approve the pending request. A request for the serving certificate may follow", Command: "kubectl certificate approve REQUEST"},
+		{On: fault.Kubectl, Does: fault.Fix, Text: "Approve the pending request. A request for the serving certificate may follow", Command: "kubectl certificate approve REQUEST"},
 	},
 	{fault.DNS, ""}:                  openshiftDNS,
 	{fault.DNS, fault.NoEndpoints}:   openshiftDNS,

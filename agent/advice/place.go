@@ -5,7 +5,6 @@ import (
 	"net"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
-	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
@@ -35,28 +34,28 @@ func (c *Cause) nodeFor(place fault.Place) *Node {
 }
 
 // where returns the beginning of a step, which says where its command is typed.
-func (w *writer) where(place fault.Place, node *Node, command string) string {
+func (c *Cause) where(place fault.Place, node *Node, command string, order order) string {
 	installation := node.Distro()
 	access := installation.Access
 	switch {
 	case place == fault.Anywhere:
 		return ""
 	case place == fault.Kubectl && installation.Kubectl != "":
-		return "Where kubectl works (on a server, as " + w.cause.fillCommand(installation.Kubectl, node) + "): "
+		return "Where kubectl works (on a server, as " + c.fillCommand(installation.Kubectl, node) + "): "
 	case place == fault.Kubectl:
 		return "Where kubectl works: "
 	case access.NeedsToolbox(command):
-		return "In " + access.Toolbox + " on " + w.nameNodes(place, node) + ": "
+		return "In " + access.Toolbox + " on " + c.nameNodes(place, node, order) + ": "
 	case access.Client != "":
-		return "For " + w.nameNodes(place, node) + ": "
+		return "For " + c.nameNodes(place, node, order) + ": "
 	case access.Shell != "" && command != "":
-		return "On " + w.nameNodes(place, node) + ", after " + access.Shell + ": "
+		return "On " + c.nameNodes(place, node, order) + ", after " + access.Shell + ": "
 	}
-	return "On " + w.nameNodes(place, node) + ": "
+	return "On " + c.nameNodes(place, node, order) + ": "
 }
 
-func (w *writer) nameNodes(place fault.Place, node *Node) string {
-	isOneOfSeveral := node.Name == w.cause.Node.Name && len(w.cause.Nodes) > 1
+func (c *Cause) nameNodes(place fault.Place, node *Node, order order) string {
+	isOneOfSeveral := node.Name == c.Node.Name && len(c.Nodes) > 1
 	switch {
 	case place == fault.OtherNode:
 		return "another node than " + node.Name
@@ -64,9 +63,29 @@ func (w *writer) nameNodes(place fault.Place, node *Node) string {
 		return "each node with etcd, one after the other"
 	case place == fault.OneFaultyNode || !isOneOfSeveral:
 		return cmp.Or(node.Name, "a node of the control plane")
-	case w.nodesNamed:
-		return text.List(w.cause.Nodes, 3)
 	}
-	w.nodesNamed = true
-	return text.List(w.cause.Nodes, 3) + ", one after the other"
+	return listNodes(c.Nodes) + string(order)
+}
+
+// order says how a step is done on several nodes. It is empty if that does not matter.
+type order string
+
+const (
+	together order = ", together"
+	inTurn   order = ", one after the other"
+)
+
+// orderOf returns the order for a command. Servers that are down may wait for each other's quorum, and servers that
+// work must not restart at the same time.
+func (c *Cause) orderOf(node *Node, action fault.Action, command resolved) order {
+	restarts := command.Pods > distro.Untouched
+	isOnServers := node.Server || command.program.IsControlPlane()
+	areDown := action == fault.Start || c.Form == fault.NotRunning || c.isIn(fault.NoQuorum)
+	switch {
+	case restarts && isOnServers && areDown:
+		return together
+	case restarts && isOnServers, command.Pods >= distro.MayEnd:
+		return inTurn
+	}
+	return ""
 }

@@ -84,7 +84,7 @@ func (c *Cause) values(node *Node) map[string]string {
 	installation := c.installationOf(node)
 	namespace, name, _ := strings.Cut(c.Subject, "/")
 	host, _, _ := net.SplitHostPort(c.Subject)
-	return map[string]string{
+	values := map[string]string{
 		"{node}":      c.Node.Name,
 		"{here}":      cmp.Or(node.Name, "NODE"), // differs from {node} in steps for a server
 		"{address}":   cmp.Or(node.Address, "ADDRESS"),
@@ -99,4 +99,8 @@ func (c *Cause) values(node *Node) map[string]string {
 		"{etcd unit}": installation.EtcdUnit(),
 		"{etcdctl}":   "etcdctl",
 	}
+	if c.Form == fault.Forwarding && c.Names[fault.SysctlBlank] == "" { // agents up to 0.3.0 do not name it
+		values[string(fault.SysctlBlank)] = "net.ipv4.ip_forward"
+	}
+	return values
 }

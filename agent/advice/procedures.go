@@ -17,6 +17,9 @@ type topic struct {
 	form  fault.Form
 }
 
+// anyForm stands for all forms of a fault.
+const anyForm fault.Form = "any"
+
 // ownProcedures has them by the name of the installation.
 var ownProcedures = map[string]procedures{
 	"k3s":          rancherProcedures("k3s"),
@@ -35,8 +38,8 @@ func stepsOn(installer string, kind *fault.Kind, form fault.Form) []fault.Step {
 	if _, isDeclared := kind.Forms[form]; !isDeclared {
 		form = ""
 	}
-	for _, name := range []fault.Name{kind.Name, fault.Any} {
-		if steps, isOwn := ownProcedures[installer][topic{name, form}]; isOwn {
+	for _, about := range []topic{{kind.Name, form}, {kind.Name, anyForm}, {fault.Any, form}} {
+		if steps, isOwn := ownProcedures[installer][about]; isOwn {
 			return steps
 		}
 	}
@@ -49,11 +52,11 @@ func HasOwnSteps(d *distro.Distro, kind *fault.Kind, form fault.Form) bool {
 }
 
 // withoutDocker is for nodes on which Docker cannot be a service.
-var withoutDocker = []fault.Step{{Text: "Docker is not a service of {node}. Restart the pod that provides its socket, or turn off the check docker"}}
+var withoutDocker = []fault.Step{{Text: "Repair the pod that provides the socket of Docker, or turn off the check docker. Docker is not a service of {node}"}}
 
 // askOtherSide is for a partition between nodes that do not have the program grapevine.
 var askOtherSide = []fault.Step{
-	{Text: "Open the status page of a node on the other side"},
+	{Does: fault.Look, Text: "Open the status page of a node on the other side"},
 	{On: fault.FaultyNode, Text: "If the other side answers, compare the routes, and look at the routers and firewalls between the two sides", Command: "{routes}"},
-	{Text: "If the other side does not answer, check power and switches: its nodes may be down"},
+	{Does: fault.Look, Text: "If the other side does not answer, check power and switches: its nodes may be down"},
 }

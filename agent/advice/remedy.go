@@ -52,7 +52,11 @@ func Example(kind *fault.Kind, form fault.Form) *Cause { return ExampleOn(distro
 func ExampleOn(d *distro.Distro, kind *fault.Kind, form fault.Form) *Cause {
 	installation := distro.Installation{Installer: d.Name, Server: !d.MayBeHosted, Pod: d.Access.HasOnlyPods(), Etcdctl: d.Etcdctl}
 	node := Node{Name: "NODE", Installation: installation}
-	return &Cause{Fault: kind, Form: form, Subject: cmp.Or(kind.Placeholder, "SUBJECT"), Node: node}
+	situations := []fault.Situation{fault.UnknownLeader}
+	if kind.Name == fault.LostQuorum {
+		situations = append(situations, fault.NoQuorum)
+	}
+	return &Cause{Fault: kind, Form: form, Subject: cmp.Or(kind.Placeholder, "SUBJECT"), Node: node, Situations: situations}
 }
 
 func (s Step) sentence() string {

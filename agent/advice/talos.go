@@ -18,18 +18,18 @@ var talosProcedures = procedures{
 	{fault.APIServer, fault.Balancer}: {
 		{Text: "The API servers run, but nodes do not reach them at {host}. Start the load balancer there, or look for a firewall in front of it"},
 		{On: fault.Server, Text: "If the address is a virtual IP of Talos, see whether a server has it", Command: talosctl + "get addresses"},
-		{On: fault.Kubectl, Text: "Until the address works, use an API server directly", Command: "kubectl --server=https://{peer}:6443 get nodes"},
+		{On: fault.Kubectl, Does: fault.Fix, Text: "Until the address works, use an API server directly", Command: "kubectl --server=https://{peer}:6443 get nodes"},
 	},
 	{fault.APIServer, fault.Unresolved}: {
 		{On: fault.FaultyNode, Text: "See which name servers the node asks", Command: talosctl + "get resolvers"},
-		{On: fault.FaultyNode, Text: "Add {host} to the name servers again. Until then, add it to machine.network.extraHostEntries", Command: talosEdit},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "Add {host} to the name servers again. Until then, add it to machine.network.extraHostEntries", Command: talosEdit},
 	},
 	{fault.Certificates, ""}: {
 		{On: fault.FaultyNode, Text: "Talos renews the certificates of the control plane itself. See why it has not", Command: talosctl + "logs controller-runtime --tail 50"},
 		{On: fault.FaultyNode, Text: "If the certificate is the kubelet's, restart the kubelet", Command: "{restart kubelet}"},
 	},
 	{fault.Certificates, fault.KubeletClient}: {
-		{On: fault.FaultyNode, Text: "Restart the kubelet, which requests a new certificate", Command: "{restart kubelet}"},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "Restart the kubelet, which requests a new certificate", Command: "{restart kubelet}"},
 		{On: fault.FaultyNode, Text: "If the kubelet gets no certificate, read its log", Command: "{log kubelet}"},
 	},
 	{fault.Certificates, fault.Authority}: {
@@ -37,31 +37,36 @@ var talosProcedures = procedures{
 			Text:    "See in a dry run how the CA of Kubernetes would be replaced. ADDRESS is that of one server. Other CAs are replaced in the machine configuration",
 			Command: "talosctl -n ADDRESS rotate-ca --talos=false",
 		},
-		{Text: "Replace the CA and its key on all nodes. The control plane and the kubelets restart", Command: "talosctl -n ADDRESS rotate-ca --talos=false --dry-run=false"},
+		{Does: fault.Fix, Text: "Replace the CA and its key on all nodes. The control plane and the kubelets restart", Command: "talosctl -n ADDRESS rotate-ca --talos=false --dry-run=false"},
 		{
+			Does:    fault.Fix,
 			Text:    "Get new credentials. Then restart the pods that use the API, and put the new CA into your saved machine configurations",
 			Command: "talosctl -n ADDRESS kubeconfig",
 		},
 	},
 
-	{fault.Etcd, ""}: {
-		{On: fault.FaultyNode, Text: "Read the log of etcd", Command: "{log etcd}"},
-		talosEtcdStatus,
+	{fault.Etcd, ""}:                        talosInspectEtcd,
+	{fault.LostQuorum, fault.ReturnsErrors}: talosInspectEtcd,
+	{fault.Etcd, fault.Corrupt}: {
+		{On: fault.OneFaultyNode, Text: "See which member has raised the alarm", Command: talosctl + "etcd alarm list"},
+		fault.EtcdKind.Forms[fault.Corrupt].Steps[1],
+		{On: fault.OneFaultyNode, Does: fault.Fix, Text: "Allow requests to etcd again", Command: talosctl + "etcd alarm disarm"},
 	},
 	{fault.Etcd, fault.Hangs}:       talosRestartEtcd,
 	{fault.LostQuorum, fault.Hangs}: talosRestartEtcd,
 	{fault.Etcd, fault.QuotaUsed}: {
-		{On: fault.EachEtcdNode, Text: "Make the etcd database smaller. The member stops for a moment", Command: "talosctl -n ADDRESS etcd defrag"},
+		{On: fault.EachEtcdNode, Does: fault.Fix, Text: "Make the etcd database smaller. The member stops for a moment", Command: "talosctl -n ADDRESS etcd defrag"},
 		{
 			On:      fault.OneFaultyNode,
 			Text:    "See the size of the database. If it is still at the quota, raise quota-backend-bytes in cluster.etcd.extraArgs, then drain and reboot one server after the other",
 			Command: talosctl + "etcd status",
 		},
-		{On: fault.OneFaultyNode, Text: "Allow writes to etcd again", Command: talosctl + "etcd alarm disarm"},
+		{On: fault.OneFaultyNode, Does: fault.Fix, Text: "Allow writes to etcd again", Command: talosctl + "etcd alarm disarm"},
 	},
 	{fault.EtcdDisk, ""}: {
 		fault.EtcdDiskKind.Steps[0],
-		{On: fault.FaultyNode, Text: "If this member is the leader, let another one take over", Command: talosctl + "etcd forfeit-leadership", Unless: fault.OnlyEtcdMember},
+		{On: fault.OneFaultyNode, Does: fault.Fix, Text: "Let another member of etcd take over as the leader", Command: talosctl + "etcd forfeit-leadership", If: fault.LeadsEtcd},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "If this member is the leader, let another one take over", Command: talosctl + "etcd forfeit-leadership", If: fault.UnknownLeader},
 	},
 	{fault.EtcdSplit, ""}: append([]fault.Step{
 		{On: fault.EachEtcdNode, Text: "Compare the leaders and the sizes of the databases", Command: "talosctl -n ADDRESS etcd status"},
@@ -82,23 +87,26 @@ var talosProcedures = procedures{
 	{fault.KubeletAccess, ""}: {
 		{On: fault.FaultyNode, Text: "See whether the firewall allows TCP 10250 from the servers", Command: "{firewall}"},
 		{On: fault.FaultyNode, Text: "See at which address the kubelet listens", Command: talosctl + "netstat --listening --tcp | grep 10250"},
-		{On: fault.Kubectl, Text: "If the TLS handshake fails, see whether the kubelet's certificate waits for approval", Command: "kubectl get csr"},
 	},
 
 	{fault.CRI, fault.CgroupDriver}: {
 		{
 			On:      fault.FaultyNode,
+			Does:    fault.Fix,
 			Text:    "Remove cgroupDriver from machine.kubelet, and SystemdCgroup from machine.files: Talos has no systemd",
 			Command: talosctl + "edit machineconfig --mode staged",
 		},
 		{On: fault.FaultyNode, Text: "Apply the change", Command: "{restart runtime}"},
 	},
 	{fault.CRI, fault.NoPodImage}: {
-		{On: fault.FaultyNode, Text: "The image that every pod needs is gone, perhaps because the disk was full. Pull it", Command: "{pull image}"},
-		{On: fault.FaultyNode, Text: "If no registry answers, add one that has the image to machine.registries.mirrors", Command: talosEdit},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "Pull the image that every pod needs. A kubelet that is short of disk space removes it", Command: "{pull image}"},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "If no registry answers, add one that has the image to machine.registries.mirrors", Command: talosEdit},
 	},
-	{fault.Docker, ""}:                withoutDocker,
-	{fault.Docker, fault.Unexplained}: withoutDocker,
+	{fault.CRI, fault.NoSpace}: {
+		{On: fault.FaultyNode, Text: "See which file system has no space left", Command: talosctl + "mounts"},
+		talosFreeSpace[1],
+	},
+	{fault.Docker, anyForm}: withoutDocker,
 	{fault.PodStart, fault.NoPodAddresses}: {
 		{On: fault.FaultyNode, Text: "See which addresses the CNI plugin has reserved", Command: talosctl + "list -r /var/lib/cni/networks"},
 		{
@@ -110,7 +118,7 @@ var talosProcedures = procedures{
 	},
 	{fault.Clock, ""}: {
 		{On: fault.FaultyNode, Text: "Compare the node's time with that of its time server", Command: talosctl + "time"},
-		{On: fault.FaultyNode, Text: "If the time server does not answer, let the node reach it on UDP 123, or set another one in machine.time.servers", Command: talosEdit},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "If the time server does not answer, let the node reach it on UDP 123, or set another one in machine.time.servers", Command: talosEdit},
 	},
 	{fault.Device, ""}: {
 		fault.DeviceKind.Steps[0],
@@ -126,7 +134,7 @@ var talosProcedures = procedures{
 	{fault.FullDisk, fault.NoInodes}: {
 		{
 			On:      fault.FaultyNode,
-			Text:    "There is space, but there are too many files. See which directories have them",
+			Text:    "See which directories have the most files. The file system has space, but no inodes",
 			Command: talosctl + "list -r {subject} | cut -d/ -f1-4 | uniq -c | sort -n | tail",
 		},
 		{Text: "Delete the pod that has written the files, or clean up its volume"},
@@ -144,7 +152,7 @@ var talosProcedures = procedures{
 		{Text: "Raise the memory limit of that pod, or undo its last change"},
 	},
 	{fault.Silent, ""}: {
-		{Text: "Look at {node} from outside: its power, its hypervisor or cloud. The dashboard on its console shows its network"},
+		{Does: fault.Look, Text: "Look at {node} from outside: its power, its hypervisor or cloud. The dashboard on its console shows its network"},
 		{On: fault.FaultyNode, Text: "If the node answers again, see what has happened since its boot", Command: "{kernel log} | tail -50"},
 	},
 	{fault.System, ""}: {
@@ -159,11 +167,11 @@ var talosProcedures = procedures{
 	{fault.Any, fault.NoForwarding}: talosForward,
 	{fault.Split, ""}:               askOtherSide,
 	{fault.HostNetwork, fault.SameAddress}: {
-		{Text: "Two nodes have the same address: give one of them another, in its machine configuration or on the DHCP server. Until then, talosctl may reach either"},
+		{Text: "Give one of the two nodes another address, in its machine configuration or on the DHCP server. Until then, talosctl may reach either"},
 	},
 	{fault.Link, fault.TableFull}: {
 		{On: fault.FaultyNode, Text: "See the limit of the connection tracking table", Command: talosctl + "read /proc/sys/net/netfilter/nf_conntrack_max"},
-		{On: fault.FaultyNode, Text: "Set net.netfilter.nf_conntrack_max in machine.sysctls to twice its present value", Command: talosEdit},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "Set net.netfilter.nf_conntrack_max in machine.sysctls to twice its present value", Command: talosEdit},
 	},
 	{fault.MTU, ""}: {
 		{
@@ -179,7 +187,7 @@ var talosProcedures = procedures{
 	},
 	{fault.Resolver, ""}: {
 		{On: fault.FaultyNode, Text: "See which name servers the node asks", Command: talosctl + "get resolvers"},
-		{On: fault.FaultyNode, Text: "Repair the name servers and the network to them, or set others in machine.network.nameservers", Command: talosEdit},
+		{On: fault.FaultyNode, Does: fault.Fix, Text: "Repair the name servers and the network to them, or set others in machine.network.nameservers", Command: talosEdit},
 	},
 }
 
@@ -188,6 +196,11 @@ var talosEtcdStatus = fault.Step{
 	Text:    "See whether the member is healthy",
 	Command: "talosctl -n ADDRESS etcd status",
 	Unless:  fault.OnlyEtcdMember,
+}
+
+var talosInspectEtcd = []fault.Step{
+	{On: fault.FaultyNode, Text: "Read the log of etcd", Command: "{log etcd}"},
+	talosEtcdStatus,
 }
 
 var talosRestartEtcd = []fault.Step{
@@ -201,5 +214,5 @@ var talosFreeSpace = []fault.Step{
 }
 
 var talosForward = []fault.Step{
-	{On: fault.FaultyNode, Text: "In machine.sysctls, set what the message names to 1", Command: talosEdit},
+	{On: fault.FaultyNode, Does: fault.Fix, Text: "In machine.sysctls, set what the message names to 1", Command: talosEdit},
 }

@@ -99,13 +99,15 @@ func isTrue(cause *diagnosis.Cause, s *diagnosis.Status) bool {
 		return 2*s.Etcd.Reachable <= s.Etcd.Members
 	case "It may be over: this is the last that " + first.Node + " has reported.":
 		return !slices.ContainsFunc(cause.Problems(), func(p diagnosis.Problem) bool { return slices.Contains(s.NodesUp(), p.Node) })
-	case "The reason that it gives is not confirmed by any check.":
+	case "No other check confirms this reason.":
 		return slices.ContainsFunc(first.Blames, func(blamed fault.Suspect) bool {
 			return !slices.ContainsFunc(s.Problems, func(p diagnosis.Problem) bool { return p.Node == first.Node && p.Fault == blamed.Fault })
 		})
 	case fmt.Sprintf("Only %s of %d nodes reports this: look there first.", first.Node, len(s.NodesUp())):
 		return !slices.ContainsFunc(cause.Problems(), func(p diagnosis.Problem) bool { return p.Node != first.Node })
 	case "No deeper cause is known.":
+		return len(effects) == 0 && len(cause.Evidence()) == 0
+	case "":
 		return len(effects) == 0
 	case "It began first, and the problems below depend on it.":
 		for _, other := range s.Causes {

@@ -26,7 +26,7 @@ func TestSentencesDoNotDecide(t *testing.T) {
 				p.Summary = "x"
 				p.Details = "x"
 				p.Log = &health.LogLine{Text: "x"}
-				want.Problems[j].Log = &health.LogLine{Text: want.Problems[j].Reason} // any line replaces the step that reads the log
+				want.Problems[j].Log = &health.LogLine{Text: want.Problems[0].Reason} // the steps count the errors, and do not read them
 			}
 			diagnosis.New(collectors.Faults()).Diagnose(want)
 			diagnosis.New(collectors.Faults()).Diagnose(got)

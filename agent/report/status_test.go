@@ -32,7 +32,7 @@ func TestTextOfLostQuorum(t *testing.T) {
 	for _, want := range []string{
 		"CAUSE: etcd has lost its quorum: 1 of 3 members is reachable\nDetails:   etcd member etcd-1 at 127.0.0.1:23981 does not respond; etcd member etcd-2 at 127.0.0.1:28884 does not respond\n",
 		"\nOn node-2 and node-3 since 18:50:54 UTC (58 s). Until more than half",
-		"\n1. On node-2 and node-3, one after the other: Start etcd.\n     crictl stop $(crictl ps -q --name '^kube-apiserver$'); systemctl restart kubelet\n",
+		"\n1. On node-2 and node-3, together: Start etcd.\n     crictl stop $(crictl ps -q --name '^kube-apiserver$'); systemctl restart kubelet\n",
 		"etcd member etcd-1 at 127.0.0.1:23981 does not respond (and 1 more like it)  node-2, node-3\n",
 	} {
 		if !strings.Contains(text, want) {
@@ -63,7 +63,7 @@ func TestTextLeadsToDetails(t *testing.T) {
 	}}
 	diagnosis.New(collectors.Faults()).Diagnose(&s)
 	text := report.Text(&s)
-	if !strings.Contains(text, "\n  On a, look at the job that writes backup.prom") ||
+	if !strings.Contains(text, "\n  On a: Look at the job that writes backup.prom") ||
 		!strings.Contains(text, "\n  More: grapevine status a; grapevine runbook textfile\n") {
 		t.Error(text)
 	}

@@ -119,8 +119,9 @@ func TestCheckOfVersion030(t *testing.T) {
 
 func expectSteps(t *testing.T, v check.Verdict, want ...advice.Step) {
 	t.Helper()
-	cause := &advice.Cause{Fault: overloadCheck.Kinds()[0], Form: v.Form, Names: v.Names, Nodes: []string{"n1"}, Node: advice.Node{Name: "n1"}}
-	if got, _ := advice.For(cause); !slices.Equal(got, want) {
+	cause := &advice.Cause{Fault: overloadCheck.Kinds()[0], Form: v.Form, Names: v.Names, Node: advice.Node{Name: "n1"}}
+	readsAlike := func(a, b advice.Step) bool { return a.Text == b.Text && a.Command == b.Command }
+	if got, _ := advice.For(cause); !slices.EqualFunc(got, want, readsAlike) {
 		t.Errorf("the steps for %s are %q, want %q", v.Subject, got, want)
 	}
 }

@@ -68,9 +68,11 @@ func faultRunbook(kind *fault.Kind) runbook {
 		caution = append(caution, avoid+"\n")
 	}
 	dependsOnInstallation := false
-	for _, form := range slices.AppendSeq([]fault.Form{""}, maps.Keys(kind.Forms)) {
+	for _, form := range append([]fault.Form{""}, slices.Sorted(maps.Keys(kind.Forms))...) {
 		steps, _ := advice.For(advice.Example(kind, form))
-		parts[strings.TrimSpace("steps "+string(form))] = listSteps(steps)
+		if list := listSteps(steps); !slices.Contains(slices.Collect(maps.Values(parts)), list) { // some forms share their steps
+			parts[strings.TrimSpace("steps "+string(form))] = list
+		}
 		dependsOnInstallation = dependsOnInstallation || differsSomewhere(kind, form)
 	}
 	if dependsOnInstallation {

@@ -93,7 +93,8 @@ func etcdctlWith(ca, client string) string {
 }
 
 // restartService is for installations that run everything as one service. Its start also renews the certificates.
-var restartService = Command{Line: "systemctl restart {service}", Pods: KeepRunning}
+// Without --no-block, systemctl waits until a unit with Type=notify is ready, which may need other nodes or never happen.
+var restartService = Command{Line: "systemctl --no-block restart {service}", Pods: KeepRunning}
 
 // stopContainer restarts a program in a static pod: the kubelet starts it again.
 func stopContainer(program Program) Command {

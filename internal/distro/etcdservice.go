@@ -3,7 +3,7 @@ package distro
 // etcdService replaces the etcd of any installation on nodes where etcd is a service of the host.
 var etcdService = Component{
 	Log:     Journal{Unit: "{etcd unit}"},
-	Restart: Command{Line: "systemctl restart {etcd unit}", Pods: KeepRunning},
+	Restart: Command{Line: "systemctl --no-block restart {etcd unit}", Pods: KeepRunning},
 }
 
 var etcdServiceLayouts = []Layout{

@@ -65,7 +65,7 @@ var Kubeadm = &Distro{
 
 var (
 	hostKubelet  = Component{Log: Journal{Unit: "kubelet"}, Restart: Command{Line: "systemctl restart kubelet", Pods: KeepRunning}}
-	hostRuntime  = Component{Log: Journal{Unit: "{runtime}"}, Restart: Command{Line: "systemctl restart {runtime}", Pods: KeepRunning}}
+	hostRuntime  = Component{Log: Journal{Unit: "{runtime}"}, Restart: Command{Line: "systemctl --no-block restart {runtime}", Pods: KeepRunning}}
 	kubeProxyPod = Component{Log: Container{Program: KubeProxy}, Restart: deleteKubeProxy}
 
 	hostAPIProxy = Component{Log: hostKubelet.Log, Restart: Command{
@@ -75,7 +75,7 @@ var (
 	}}
 
 	deleteKubeProxy = Command{
-		Line:     "kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName={node}",
+		Line:     "kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName={node} --timeout=1m",
 		Pods:     OnlyComponent,
 		NeedsAPI: true,
 	}

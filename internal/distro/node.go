@@ -37,6 +37,11 @@ func (n Node) Command(action Action) Command {
 	return command
 }
 
+// RestartsService reports whether the restart of a program is that of Role.Service.
+func (n Node) RestartsService(program Program) bool {
+	return n.component(program).Restart == restartService
+}
+
 func (n Node) find(action Action) Command {
 	verb, program := action.Split()
 	component := n.component(program)

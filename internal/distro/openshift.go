@@ -18,7 +18,7 @@ var openshift = &Distro{
 	Aliases:    map[string]string{"dns-default": "coredns", "openshift-kube-proxy": "kube-proxy"},
 	Components: map[Program]Component{
 		Kubelet:           hostKubelet,
-		Runtime:           {Log: Journal{Unit: "crio"}, Restart: Command{Line: "systemctl restart crio", Pods: KeepRunning}},
+		Runtime:           {Log: Journal{Unit: "crio"}, Restart: Command{Line: "systemctl --no-block restart crio", Pods: KeepRunning}},
 		APIProxy:          hostAPIProxy,
 		KubeProxy:         openshiftPod(KubeProxy),
 		Etcd:              openshiftPod(Etcd),

@@ -15,6 +15,7 @@ const ignorePatch = `-p '{"webhooks":[{"name":"'WEBHOOK'","failurePolicy":"Ignor
 
 var ignoreWebhook = Step{
 	On:      Kubectl,
+	Does:    Fix,
 	Text:    "If you cannot wait, and can safely do without {subject}, set its failurePolicy to Ignore until it works",
 	Command: "kubectl patch CONFIGURATION " + ignorePatch,
 }

@@ -17,7 +17,7 @@ var AgentKind = &Kind{
 	StarvedOf: Resources,
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Start the Grapevine agent", Command: "systemctl restart grapevine"},
+		{On: FaultyNode, Does: Start, Text: "Start the Grapevine agent", Command: "systemctl --no-block restart grapevine"},
 		{On: FaultyNode, Text: "If the agent stops again, read its log", Command: "journalctl --no-pager -u grapevine -n 50"},
 		{Text: "If you cannot log in, the whole node hangs. Look at {node} from outside: its console, its hypervisor or cloud"},
 	},
@@ -26,6 +26,7 @@ var AgentKind = &Kind{
 			{On: Kubectl, Text: "See the state of the agent's pod", Command: "kubectl get pods -A -o wide -l app.kubernetes.io/name=grapevine --field-selector spec.nodeName={node}"},
 			{
 				On:      Kubectl,
+				Does:    Restart,
 				Text:    "Replace the agent's pod",
 				Command: "kubectl delete pod -A --wait=false -l app.kubernetes.io/name=grapevine --field-selector spec.nodeName={node}",
 			},

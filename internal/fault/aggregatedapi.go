@@ -20,9 +20,9 @@ var AggregatedAPIKind = &Kind{
 	Uses:        []Use{{Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
 	Reasons:     []Form{NoService},
 	Each:        true,
-	ChangedBy:   []Thing{APIServerSetup, Credentials},
+	ChangedBy:   []Thing{APIServerSetup},
 	Placeholder: "APISERVICE",
-	BlamedLogs:  []Log{{SubjectPod: true, Forms: []Form{UnreadyPods}}},
+	BlamedLogs:  []Log{{SubjectPod: true, Forms: []Form{UnreadyPods}, MayBeOld: true}},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which Service is behind the API", Command: "kubectl get apiservice {subject}"},
 		{Text: "Repair the pods of the API's Service. If they are ready, let the control plane reach their port"},
@@ -34,7 +34,7 @@ var AggregatedAPIKind = &Kind{
 		}},
 		NoService: {Steps: []Step{
 			{Text: "Install the program that serves {subject} again, with its Service"},
-			{On: Kubectl, Text: "If the program was removed on purpose, remove its API, too", Command: "kubectl delete apiservice {subject}"},
+			{On: Kubectl, Does: Fix, Text: "If the program was removed on purpose, remove its API, too", Command: "kubectl delete apiservice {subject} --wait=false"},
 		}},
 	},
 }

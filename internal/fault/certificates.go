@@ -27,26 +27,26 @@ var CertificatesKind = &Kind{
 	Level:     Ground,
 	Uses:      []Use{{Fault: Clock}},
 	Early:     true,
-	ChangedBy: []Thing{Credentials, ComponentCredentials},
+	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "Renew the certificates", Command: "{renew certificates}"},
-		{On: FaultyNode, Text: "Restart what uses the certificates, one node after the other", Command: "{restart control plane}"},
-		{On: FaultyNode, Text: "Replace your own copy of the kubeconfig, too", Command: "{copy kubeconfig}"},
+		{On: FaultyNode, IsExact: true, Does: Fix, Text: "Renew the certificates", Command: "{renew certificates}"},
+		{On: FaultyNode, Does: Fix, Text: "Restart what uses the certificates", Command: "{restart control plane}"},
+		{On: FaultyNode, Does: Fix, Text: "Replace your own copy of the kubeconfig, too", Command: "{copy kubeconfig}"},
 	},
 	Forms: map[Form]Variant{
 		Authority: {Steps: []Step{
-			{On: Server, Text: "Renew the certificate authority", Command: "{renew CA}"},
-			{On: Server, Text: "Renew the certificates that the CA has signed, and restart what uses them", Command: "{renew certificates}; {restart control plane}"},
-			{On: FaultyNode, Text: "Copy the new ca.crt to the same place on each node. Then make the kubelet trust it", Command: "{trust CA}"},
+			{On: Server, IsExact: true, Does: Fix, Text: "Renew the certificate authority", Command: "{renew CA}"},
+			{On: Server, Does: Fix, Text: "Renew the certificates that the CA has signed, and restart what uses them", Command: "{renew certificates}; {restart control plane}"},
+			{On: FaultyNode, Does: Fix, Text: "Copy the new ca.crt to the same place on each node. Then make the kubelet trust it", Command: "{trust CA}"},
 		}},
 		KubeletClient: {Steps: []Step{
-			{On: Server, Text: "Create a new certificate for the kubelet", Command: "{new kubelet certificate}"},
+			{On: Server, Does: Fix, Text: "Create a new certificate for the kubelet", Command: "{new kubelet certificate}"},
 			{Text: "Copy the file kubelet-client-current.pem to /var/lib/kubelet/pki/ on {node}"},
 			{On: FaultyNode, Text: "Restart the kubelet", Command: "{restart kubelet}"},
 		}},
 		KubeletServer: {Steps: []Step{
 			{On: Kubectl, Text: "See whether the kubelet has requested a new certificate", Command: forEachRequest + "describe csr"},
-			{On: Kubectl, Text: "If the request has only names and addresses of {node}, approve it", Command: forEachRequest + "certificate approve"},
+			{On: Kubectl, Does: Fix, Text: "If the request has only names and addresses of {node}, approve it", Command: forEachRequest + "certificate approve"},
 		}},
 	},
 }

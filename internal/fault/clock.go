@@ -13,7 +13,7 @@ var ClockKind = &Kind{
 	Early:     true,
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "See whether a time service runs and is synchronized. If there is none, install one", Command: "timedatectl"},
+		{On: FaultyNode, Text: "See whether a time service runs and is synchronized. If there is none, install one", Command: "timedatectl --no-pager"},
 		{On: FaultyNode, Text: "If chrony runs, list its servers and set the clock at once", Command: "chronyc sources; chronyc makestep"},
 	},
 }

@@ -31,24 +31,45 @@ func (f Form) RulesOutLoss() bool {
 // MayBeStarved reports whether the lack of a resource can lead to it: the program is slow, or hangs.
 func (f Form) MayBeStarved() bool { return f == "" || f == Hangs }
 
-// Unexplained is the form that the diagnosis gives to a finding without one, such as a slow answer.
-const Unexplained Form = "unexplained"
-
-// UsualForm returns the form whose steps apply to a finding without one: Unexplained if k declares it, otherwise none.
-func (k *Kind) UsualForm() Form {
-	if _, isDeclared := k.Forms[Unexplained]; isDeclared {
-		return Unexplained
+// lookBeforeRestart returns the steps for a program that is slow. A restart adds load, and rarely makes it fast.
+func lookBeforeRestart(name, showLog, restart string) []Step {
+	return []Step{
+		{On: FaultyNode, Text: "See whether the node is short of CPU or memory, or waits for a disk", Command: "{load}"},
+		{On: FaultyNode, Text: "See what " + name + " logs", Command: showLog},
+		{On: FaultyNode, Does: Restart, Text: "Only if you find no reason and the problem lasts, restart " + name, Command: restart},
 	}
-	return ""
 }
 
-// lookBeforeRestart returns the steps for Unexplained. A restart adds load, and rarely makes a slow program fast.
-func lookBeforeRestart(name, showLog, restart string) Variant {
-	return Variant{Steps: []Step{
-		{On: FaultyNode, Text: "See whether the node is short of CPU or memory, or waits for a disk", Command: "{load}"},
-		{On: FaultyNode, Text: "See what " + name + " logs", Command: showLog, Unless: LogIsRead},
-		{On: FaultyNode, Text: "Only if you find no reason and the problem lasts, restart " + name, Command: restart},
+// withServiceForms adds the forms that the kubelet and the container runtimes share.
+func withServiceForms(name, showLog, restart string, forms map[Form]Variant) map[Form]Variant {
+	fixError := Variant{Steps: []Step{
+		{On: FaultyNode, Text: "Read why " + name + " answers with an error", Command: showLog},
+		{On: FaultyNode, Does: Fix, Text: "Fix what the log names, and restart " + name, Command: restart},
 	}}
+	forms[FailsChecks] = fixError
+	forms[ReturnsErrors] = fixError
+	forms[NotRunning] = Variant{Steps: []Step{
+		{On: FaultyNode, Does: Start, Text: "Start " + name, Command: restart},
+		{On: FaultyNode, Text: "If " + name + " stops again, read its log", Command: showLog},
+	}}
+	forms[Hangs] = Variant{Steps: []Step{
+		{On: FaultyNode, Does: Restart, Text: "Restart " + name, Command: restart},
+		{On: FaultyNode, Text: "If " + name + " hangs again, read its log", Command: showLog},
+	}}
+	return forms
+}
+
+// withRuntimeForms adds the forms that the container runtimes share.
+func withRuntimeForms(name, showLog, restart string, forms map[Form]Variant) map[Form]Variant {
+	forms[NoContainers] = Variant{Steps: []Step{
+		{On: FaultyNode, Text: "Fix the error above, with which " + name + " fails to run a container"},
+		{On: FaultyNode, Text: "If the error does not say enough, read the log of " + name, Command: showLog},
+	}}
+	forms[NoSpace] = Variant{Steps: []Step{
+		{On: FaultyNode, Text: "See which file system has no space or no inodes left", Command: "df -hl; df -il"},
+		{Text: "Free space on that file system, or enlarge it. If none is full, raise fs.inotify.max_user_watches, or the limit that the error names"},
+	}}
+	return withServiceForms(name, showLog, restart, forms)
 }
 
 // WrongServer is a component that cannot connect to the server in its kubeconfig, while the kubelet reaches one.
@@ -58,6 +79,31 @@ const WrongServer Form = "wrong-server"
 func componentLogs(program distro.Program) []Log {
 	return []Log{{Program: program, Forms: []Form{WrongServer}, Topics: []string{"dial tcp"}}, {Program: program}}
 }
+
+// componentForms returns the forms of the scheduler or the controller manager.
+func componentForms(name string) map[Form]Variant {
+	return map[Form]Variant{
+		NotRunning:  {Steps: startComponent(name)},
+		Hangs:       {Steps: restartComponent(name)},
+		WrongServer: {Steps: correctServer(name)},
+		ShutsDown:   {Steps: awaitComponent(name)},
+		NotUpdated:  {Steps: findRefusedUpdate(name)},
+	}
+}
+
+// inspectComponent returns the steps for a component that runs, or of which that is not known.
+func inspectComponent(name string) []Step {
+	return []Step{
+		{On: Server, Text: "Read the log of " + name, Command: "{log " + name + "}"},
+		{On: Server, Does: Fix, Text: "Fix what the log names, and restart " + name, Command: "{restart " + name + "}"},
+	}
+}
+
+// renewUntrusted has the steps for a server whose certificate the agent rejects.
+var renewUntrusted = Variant{Steps: []Step{
+	{On: FaultyNode, Text: "See which certificates are not valid", Command: "grapevine check certificates", Unless: AgentInPod},
+	{Text: "If the certificate of the server has expired, renew it as the runbook certificates says. Otherwise correct the CA, the name or the clock that the error names"},
+}}
 
 func correctServer(name string) []Step {
 	return []Step{
@@ -71,13 +117,13 @@ func startComponent(name string) []Step {
 	return []Step{
 		{On: Server, Text: "Start " + name, Command: "{start " + name + "}"},
 		{On: Server, Text: "If " + name + " stays down, read its log, repair the error, and start it again", Command: "{log " + name + "}"},
-		{On: Server, Text: "If " + name + " has no log, see whether its manifest exists", Command: "{manifests}", Unless: LogIsRead},
-		{On: Server, Text: "If the manifest is missing, get the cluster's settings as the runbook says, and write it again", Command: "{new manifest " + name + "}", Unless: LogIsRead},
+		{On: Server, Text: "If " + name + " has no log, see whether its manifest exists", Command: "{manifests}", Unless: ErrorIsKnown},
+		{On: Server, Does: Fix, Text: "If the manifest is missing, get the cluster's settings as the runbook says, and write it again", Command: "{new manifest " + name + "}", Unless: ErrorIsKnown},
 	}
 }
 
 func awaitComponent(name string) []Step {
-	wait := Step{Text: "Wait a minute: " + name + " may be restarting"}
+	wait := Step{Does: Wait, Text: "Wait a minute: " + name + " may be restarting"}
 	return append([]Step{wait}, startComponent(name)...)
 }
 

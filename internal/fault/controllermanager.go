@@ -13,13 +13,9 @@ var ControllerManagerKind = &Kind{
 	Level:     Cluster,
 	RunsOn:    ControlPlaneNodes,
 	Uses:      []Use{{Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}},
-	ChangedBy: []Thing{ControllerManagerSetup, InstallerFiles, OtherManifests, Credentials},
+	ChangedBy: []Thing{ControllerManagerSetup, InstallerFiles, OtherManifests},
 	Logs:      componentLogs(distro.ControllerManager),
-	Steps:     restartComponent("kube-controller-manager"),
-	Forms: map[Form]Variant{
-		NotRunning:  {Steps: startComponent("kube-controller-manager")},
-		WrongServer: {Steps: correctServer("kube-controller-manager")},
-		ShutsDown:   {Steps: awaitComponent("kube-controller-manager")},
-		NotUpdated:  {Steps: findRefusedUpdate("kube-controller-manager")},
-	},
+	StepsFor:  []Form{FailsChecks, ReturnsErrors},
+	Steps:     inspectComponent("kube-controller-manager"),
+	Forms:     componentForms("kube-controller-manager"),
 }

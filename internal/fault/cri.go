@@ -24,28 +24,24 @@ var CRIKind = &Kind{
 	Uses:       []Use{{Fault: Docker}},
 	Early:      true,
 	Late:       true,
-	ChangedBy:  []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles},
+	ChangedBy:  []Thing{KubeletSetup, RuntimeSetup, NetworkPluginSetup, InstallerFiles, KernelLimits},
 	Conditions: []ConditionRule{{Condition: ContainerRuntimeReady}},
 	Logs: []Log{
 		{Program: distro.Runtime, Forms: []Form{NoPodImage, CgroupDriver}, Topics: []string{"sandbox"}, AboutPods: true, MayBeOld: true},
 		{Program: distro.Runtime, Forms: []Form{ReturnsErrors}, Topics: []string{"v1.cri", "cri service", "cri runtime", "cri image"}}, // containerd runs on without this plugin
 		{Program: distro.Runtime, Forms: []Form{"", NotRunning, Hangs, ReturnsErrors, NoSpace, NoContainers}},
 	},
-	Steps: []Step{
-		{On: FaultyNode, Text: "Restart the container runtime", Command: "{restart runtime}"},
-		{On: FaultyNode, Text: "If the runtime stops or hangs again, read its log", Command: "{log runtime}"},
-	},
-	Forms: map[Form]Variant{
-		Unexplained: lookBeforeRestart("the container runtime", "{log runtime}", "{restart runtime}"),
+	Steps: lookBeforeRestart("the container runtime", "{log runtime}", "{restart runtime}"),
+	Forms: withRuntimeForms("the container runtime", "{log runtime}", "{restart runtime}", map[Form]Variant{
 		CgroupDriver: {Steps: []Step{
 			{On: FaultyNode, Text: "Compare the cgroup drivers of kubelet and runtime", Command: "{cgroup drivers}"},
-			{On: FaultyNode, Text: "Undo the change of the cgroup driver, and restart the runtime", Command: "{restart runtime}"},
+			{On: FaultyNode, Does: Fix, Text: "Give both the cgroup driver that they had before, and restart the runtime", Command: "{restart runtime}"},
 			{On: FaultyNode, Text: "If you have changed the kubelet's driver, restart the kubelet, too", Command: "{restart kubelet}"},
 		}},
 		NoPodImage: {Steps: []Step{
-			{On: FaultyNode, Text: "The image that every pod needs is gone, perhaps because the disk was full. Pull it", Command: "{pull image}"},
-			{On: OtherNode, Text: "If no registry answers, save the image to a file", Command: "{export image}"},
-			{On: FaultyNode, Text: "Copy the saved image to {node}, and load it", Command: "{import image}"},
+			{On: FaultyNode, Does: Fix, Text: "Pull the image that every pod needs. A kubelet that is short of disk space removes it", Command: "{pull image}"},
+			{On: OtherNode, Does: Fix, Text: "If no registry answers, save the image to a file", Command: "{export image}"},
+			{On: FaultyNode, Does: Fix, Text: "Copy the saved image to {node}, and load it", Command: "{import image}"},
 		}},
-	},
+	}),
 }

@@ -37,6 +37,7 @@ var DiskKind = &Kind{
 				{Text: "If the file server does not answer, start it, or repair the network to it. Programs that wait for it then continue"},
 				{
 					On:      FaultyNode,
+					Does:    Fix,
 					Text:    "If the server is gone for good, or the handle is stale, unmount the file system as a last resort. Programs that use it then fail",
 					Command: "umount -l MOUNTPOINT",
 				},

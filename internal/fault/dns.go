@@ -38,15 +38,31 @@ var DNSKind = &Kind{
 		NoForwarding: noForwardingVariant,
 		SilentToPods: silentToPodsVariant,
 		WrongSelector: {Steps: []Step{
-			{On: Kubectl, Text: "Make the Service select the pods of cluster DNS", Command: addon.SelectDNSPods},
+			{On: Kubectl, IsExact: true, Does: Fix, Text: "Make the Service select the pods of cluster DNS", Command: addon.SelectDNSPods},
 		}},
 		UnreadyPods: {Steps: []Step{
 			{On: Kubectl, Text: "Read why the DNS pods are not ready", Command: addon.ShowDNSLogs},
 			{On: Kubectl, Text: "If the DNS pods wait for the API server, see whether their role is bound", Command: "kubectl get clusterrolebindings -o wide | grep dns"},
 		}},
+		LocalCache: {Steps: []Step{
+			{On: Kubectl, Text: "Find the pod of the DNS cache on {node}, such as node-local-dns. Read its log, and delete it", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
+			{Text: "If {node} has no such pod, install the cache again, or set clusterDNS of the kubelet to the Service of cluster DNS"},
+		}},
+		NoTCP: {Steps: []Step{
+			{On: FaultyNode, Text: "Look for a firewall rule that lets only UDP reach port 53", Command: "{firewall} | grep -w 53"},
+			{On: Kubectl, Text: "If there is no such rule, see whether the Service and the network policies have TCP 53, too", Command: "kubectl -n " + addon.DNSNamespace + " get services,networkpolicies"},
+		}},
+		NoClusterNames: {Steps: []Step{
+			{On: Kubectl, Text: "Read the logs of the DNS pods", Command: addon.ShowDNSLogs},
+			{Text: "Correct the plugin kubernetes in the Corefile: it needs the domain of the cluster, and has to reach the API server"},
+		}},
+		NoOutsideNames: {Steps: []Step{
+			{On: Kubectl, Text: "Read which name server the DNS pods do not reach", Command: addon.ShowDNSLogs},
+			{Text: "Repair that name server or the network to it, or correct the plugin forward in the Corefile"},
+		}},
 		NoEndpoints: {Steps: []Step{
 			{On: Kubectl, Text: "See whether there are DNS pods", Command: addon.ListDNSPods},
-			{On: Kubectl, Text: "If the DNS Deployment shows 0/0, start two pods", Command: addon.StartDNSPods},
+			{On: Kubectl, Does: Fix, Text: "If the DNS Deployment shows 0/0, start two pods", Command: addon.StartDNSPods},
 			{On: Kubectl, Text: "If the DNS pods crash, read their logs", Command: addon.ShowDNSLogs},
 		}},
 	},

@@ -15,7 +15,7 @@ var ElectionsKind = &Kind{
 	Slows:       true,
 	ChangedBy:   []Thing{EtcdSetup},
 	Steps: []Step{
-		{On: Server, Text: "Check the disk of each etcd member, the leader's first", Command: "iostat -xy 1 5"},
+		{On: Server, Text: "Check the disk of each etcd member", Command: "iostat -xy 1 5"},
 		{On: Server, Text: "If the disks are fast, check the network between the members for lost packets", Command: "ping -c 50 -i 0.2 ADDRESS"},
 	},
 	Avoid: "Do not raise any timeouts before you know which of the two it is.",

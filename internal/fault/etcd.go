@@ -22,22 +22,25 @@ var EtcdKind = &Kind{
 	Reasons:   []Form{QuotaUsed, Defragments},
 	RunsOn:    EtcdNodes,
 	Uses:      []Use{{Fault: HostNetwork}, {Fault: Docker}, {Fault: EtcdDisk, AnyNode: true}},
-	ChangedBy: []Thing{EtcdSetup, Addresses, InstallerFiles, OtherManifests, Credentials},
+	ChangedBy: []Thing{EtcdSetup, Addresses, InstallerFiles, OtherManifests},
 	Logs:      []Log{{Program: distro.Etcd}},
-	Steps: []Step{
-		{On: FaultyNode, Text: "Read the log of etcd", Command: "{log etcd}"},
-		{On: FaultyNode, Text: "See whether the etcd members are healthy", Command: "{etcdctl} endpoint health --cluster", Unless: OnlyEtcdMember},
-	},
+	Steps:     inspectEtcd,
 	Forms: map[Form]Variant{
 		NotRunning: {Steps: startEtcd},
 		Hangs:      {Steps: restartEtcd},
+		Untrusted:  renewUntrusted,
+		Corrupt: {Steps: []Step{
+			{On: OneFaultyNode, Text: "See which member has raised the alarm, and compare the hashes of the members", Command: "{etcdctl} alarm list; {etcdctl} endpoint hashkv --cluster"},
+			{Text: "Save a snapshot of a healthy member. Then remove the member whose data differ, move its data away, and add it again. If none is healthy, restore a backup"},
+			{On: OneFaultyNode, Does: Fix, Text: "Allow requests to etcd again", Command: "{etcdctl} alarm disarm"},
+		}},
 		Defragments: {Steps: []Step{
-			{Text: "Wait a minute: etcd is being defragmented. Do not restart it"},
+			{Does: Wait, Text: "Wait a minute: etcd is being defragmented. Do not restart it"},
 		}},
 		QuotaUsed: {Steps: []Step{
-			{On: OneFaultyNode, Text: "Remove old versions of objects from etcd", Command: "{etcdctl} compaction $({etcdctl} endpoint status -w fields | awk '/Revision/ {print $3; exit}')"},
-			{On: OneFaultyNode, Text: "Make the etcd database smaller. Each member stops for a moment", Command: "{etcdctl} defrag --cluster --command-timeout=5m"},
-			{On: OneFaultyNode, Text: "Allow writes to etcd again", Command: "{etcdctl} alarm disarm"},
+			{On: OneFaultyNode, IsExact: true, Does: Fix, Text: "Remove old versions of objects from etcd", Command: "{etcdctl} compaction $({etcdctl} endpoint status -w fields | awk '/Revision/ {print $3; exit}')"},
+			{On: OneFaultyNode, Does: Fix, Text: "Make the etcd database smaller. Each member stops for a moment", Command: "{etcdctl} defrag --cluster --command-timeout=5m"},
+			{On: OneFaultyNode, Does: Fix, Text: "Allow writes to etcd again", Command: "{etcdctl} alarm disarm"},
 		}},
 	},
 	Avoid:   "Do not restart a member that still answers: etcd needs more than half of them.",
@@ -46,10 +49,15 @@ var EtcdKind = &Kind{
 
 const keepEtcdData = "Do not delete the data of etcd: it has no other member."
 
+var inspectEtcd = []Step{
+	{On: FaultyNode, Text: "Read the log of etcd", Command: "{log etcd}"},
+	{On: FaultyNode, Text: "See whether the etcd members are healthy", Command: "{etcdctl} endpoint health --cluster", Unless: OnlyEtcdMember},
+}
+
 var startEtcd = []Step{
 	{On: FaultyNode, Text: "Start etcd", Command: "{start etcd}"},
 	{On: FaultyNode, Text: "If etcd stays down, read its log, repair the error, and start it again", Command: "{log etcd}"},
-	{On: FaultyNode, Text: "If etcd has no log, see whether etcd.yaml exists", Command: "{etcd manifest}", Unless: LogIsRead},
+	{On: FaultyNode, Text: "If etcd has no log, see whether etcd.yaml exists", Command: "{etcd manifest}", Unless: ErrorIsKnown},
 }
 
 var restartEtcd = []Step{

@@ -17,9 +17,10 @@ var EtcdLearnerKind = &Kind{
 	RunsOn:      EtcdNodes,
 	Reasons:     []Form{NotPromoted},
 	ChangedBy:   []Thing{Machine},
+	StepsFor:    []Form{NotPromoted},
 	Steps: []Step{
-		{On: OneFaultyNode, Text: "Promote the etcd learner", Command: "{etcdctl} member promote MEMBER"},
-		{Text: "A learner can only be promoted when it is in sync with the leader. If it stays behind, check its disk and its connection to the other members"},
+		{On: OneFaultyNode, IsExact: true, Does: Fix, Text: "Promote the etcd learner", Command: "{etcdctl} member promote MEMBER"},
+		{Does: Look, Text: "If etcd refuses because the learner is not in sync with the leader, check its disk and its connection to the other members"},
 	},
 	Avoid: "Do not stop another member: a learner does not count for the quorum.",
 }

@@ -13,8 +13,8 @@ var EtcdQuorumKind = &Kind{
 	Level:      Cluster,
 	RunsOn:     EtcdNodes,
 	Uses:       []Use{{Fault: EtcdSplit}, {Fault: Etcd, AnyNode: true}},
-	ChangedBy:  []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
-	BlamedLogs: []Log{{Program: distro.Etcd, Topics: []string{"on peer endpoint", "cluster id mismatch", "x509: "}}},
+	ChangedBy:  []Thing{EtcdSetup, InstallerFiles, OtherManifests},
+	BlamedLogs: []Log{{Program: distro.Etcd, Topics: []string{"on peer endpoint", "cluster id mismatch", "x509"}}},
 	Logs:       []Log{{Program: distro.Etcd, Topics: []string{"peer", "prober", "mismatch"}}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which members etcd knows", Command: "{etcdctl} member list -w table"},

@@ -16,6 +16,7 @@ var EtcdSplitKind = &Kind{
 	RunsOn:    EtcdNodes,
 	Reasons:   []Form{SeparateCluster},
 	ChangedBy: []Thing{Machine},
+	StepsFor:  []Form{SeparateCluster},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Count the objects in etcd, and compare that with a member of the other cluster", Command: "{etcdctl} get /registry --prefix --keys-only --limit=1 -w fields"},
 		{Text: "Decide which cluster has your data. Take the API servers that use the other one out of service, and out of the load balancer: probably that of {node}"},

@@ -67,6 +67,7 @@ type Kind struct {
 
 	Why         string               // what it means for the cluster, if that says more than why it is taken for a cause
 	Steps       []Step               // what to do, in this order
+	StepsFor    []Form               // the forms for which Steps are written, besides the usual case
 	Forms       map[Form]Variant     // the cases that need other steps
 	Avoid       string               // what would make it worse
 	AvoidIf     map[Situation]string // replaces Avoid

@@ -20,8 +20,9 @@ var FloodKind = &Kind{
 	ChangedBy:   []Thing{APIServerSetup},
 	Placeholder: "USER",
 	Avoid:       "Do not restart the API server: the client moves on to the next one.",
+	StepsFor:    []Form{OneClient},
 	Steps: []Step{
 		{Text: "Stop or scale down the client that authenticates as {subject}"},
-		{On: Kubectl, Text: "If the client has to run, give it a FlowSchema with a low priority level. List the existing FlowSchemas", Command: "kubectl get flowschemas"},
+		{On: Kubectl, Does: Fix, Text: "If the client has to run, give it a FlowSchema with a low priority level. List the existing FlowSchemas", Command: "kubectl get flowschemas"},
 	},
 }

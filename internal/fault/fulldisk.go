@@ -22,8 +22,8 @@ var FullDiskKind = &Kind{
 	Placeholder: "MOUNTPOINT",
 	Steps: []Step{
 		{On: FaultyNode, Text: "See which directories are large", Command: "du -xh --max-depth=3 {subject} | sort -h | tail"},
-		{On: FaultyNode, Text: "If the journal is large, make it smaller", Command: "journalctl --vacuum-size=200M"},
-		{On: FaultyNode, Text: "If a program still writes to a large log file, empty the file. Do not delete it", Command: "truncate -s 0 FILE"},
+		{On: FaultyNode, Does: Fix, Text: "If the journal is large, make it smaller", Command: "journalctl --vacuum-size=200M"},
+		{On: FaultyNode, Does: Fix, Text: "If a program still writes to a large log file, empty the file. Do not delete it", Command: "truncate -s 0 FILE"},
 	},
 	Forms: map[Form]Variant{
 		EtcdData: {Steps: []Step{
@@ -35,8 +35,8 @@ var FullDiskKind = &Kind{
 			{On: FaultyNode, Text: "If etcd has stopped, start it", Command: "{start etcd}"},
 		}},
 		NoInodes: {Steps: []Step{
-			{On: FaultyNode, Text: "There is space, but there are too many files. See which directories have them", Command: "du -x --inodes --max-depth=3 {subject} | sort -n | tail"},
-			{On: FaultyNode, Text: "Delete the files that are no longer needed", Command: "find DIRECTORY -xdev -type f -delete"},
+			{On: FaultyNode, Text: "See which directories have the most files. The file system has space, but no inodes", Command: "du -x --inodes --max-depth=3 {subject} | sort -n | tail"},
+			{On: FaultyNode, Does: Fix, Text: "Delete the files that are no longer needed", Command: "find DIRECTORY -xdev -type f -delete"},
 		}},
 	},
 	Avoid:   "Do not delete anything in the data directory of etcd, and do not remove images by hand: the kubelet removes those that no container uses.",

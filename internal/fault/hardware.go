@@ -25,9 +25,10 @@ var HardwareKind = &Kind{
 		{Condition: KernelReady, Form: Fatal, OnWarning: true},
 		{Condition: KernelReady},
 	},
+	StepsFor: []Form{Fatal},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what the kernel reports", Command: "{kernel log} | grep -iE 'hardware error|edac|memory failure|nvrm' | tail"},
-		{On: Kubectl, Text: "Drain {node}, then test or replace the failing part", Command: "kubectl drain {node} --ignore-daemonsets --delete-emptydir-data"},
+		{On: Kubectl, Does: Fix, Text: "Drain {node}, then test or replace the failing part", Command: "kubectl drain {node} --ignore-daemonsets --delete-emptydir-data --timeout=5m"},
 	},
 	Forms: map[Form]Variant{
 		Contained: {Steps: []Step{

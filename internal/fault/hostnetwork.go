@@ -25,7 +25,7 @@ var HostNetworkKind = &Kind{
 	},
 	Forms: map[Form]Variant{
 		SameAddress: {Steps: []Step{
-			{Text: "Two nodes have the same address: give one of them another. Until then, both are reached only now and then"},
+			{Text: "Give one of the two nodes another address. Until then, both are reached only now and then"},
 			{On: FaultyNode, Text: "See whether this node has its address from its own configuration or from DHCP", Command: "ip -4 -o address; ip -6 -o address show scope global"},
 		}},
 	},

@@ -13,11 +13,8 @@ var KubeletKind = &Kind{
 	Level:     Cluster,
 	StarvedOf: Resources,
 	Uses:      []Use{{Fault: CRI}},
-	ChangedBy: []Thing{KubeletSetup, InstallerFiles, Credentials},
+	ChangedBy: []Thing{KubeletSetup, InstallerFiles, KernelLimits},
 	Logs:      []Log{{Program: distro.Kubelet}},
-	Steps: []Step{
-		{On: FaultyNode, Text: "Restart the kubelet", Command: "{restart kubelet}"},
-		{On: FaultyNode, Text: "If the kubelet stops again, read its log", Command: "{log kubelet}"},
-	},
-	Forms: map[Form]Variant{Unexplained: lookBeforeRestart("the kubelet", "{log kubelet}", "{restart kubelet}")},
+	Steps:     lookBeforeRestart("the kubelet", "{log kubelet}", "{restart kubelet}"),
+	Forms:     withServiceForms("the kubelet", "{log kubelet}", "{restart kubelet}", map[Form]Variant{}),
 }

@@ -23,6 +23,7 @@ var LeaseKind = &Kind{
 	Uses:      []Use{{Fault: Kubelet}, {Fault: Overlay}, {Fault: Resolver}, {Fault: APIServer, AnyNode: true}},
 	ChangedBy: []Thing{Machine},
 	Logs:      []Log{{Program: distro.Kubelet, Forms: []Form{""}, Topics: []string{"lease", "node status", "register", "certificate"}}},
+	StepsFor:  []Form{NotReady},
 	Steps: []Step{
 		{On: Kubectl, Text: "See what the API knows of {node}", Command: "kubectl describe node {node}"},
 		{On: FaultyNode, Text: "See what the kubelet logs", Command: "{log kubelet}"},
@@ -31,6 +32,10 @@ var LeaseKind = &Kind{
 		Removed: {Title: "The node was deleted, and its machine still runs", Remote: true, Steps: []Step{
 			{Text: "If {node} was deleted on purpose, switch its machine off"},
 			{On: FaultyNode, Text: "If the node was deleted by mistake, restart the kubelet, which registers it again", Command: "{restart kubelet}"},
+		}},
+		Evicts: {Title: "The kubelet evicts pods", Steps: []Step{
+			{On: Kubectl, Text: "See what {node} is short of, and which pods use it", Command: "kubectl describe node {node}"},
+			{Text: "Free that resource on {node}. If enough of it is free, lower the threshold in evictionHard of the kubelet"},
 		}},
 		Deleted: {Steps: []Step{
 			{On: Kubectl, Text: "See whether the API lists {node}, perhaps by another name", Command: "kubectl get nodes -o wide"},

@@ -25,6 +25,7 @@ var LinkKind = &Kind{
 		TableFull: {Steps: []Step{
 			{
 				On:      FaultyNode,
+				Does:    Fix,
 				Text:    "Double the limit of the connection tracking table",
 				Command: "sysctl -w net.netfilter.nf_conntrack_max=$((2 * $(sysctl -n net.netfilter.nf_conntrack_max)))",
 			},

@@ -1,5 +1,11 @@
 package fault
 
+import (
+	"slices"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+)
+
 // LostQuorum is an etcd cluster in which half of the members or more fail.
 const LostQuorum Name = "lost-quorum"
 
@@ -12,10 +18,13 @@ var LostQuorumKind = &Kind{
 	Level:     Cluster,
 	Why:       "Until more than half of the members run, nothing in the cluster can change. Running pods continue.",
 	Shared:    true,
-	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests, Credentials},
+	ChangedBy: []Thing{EtcdSetup, InstallerFiles, OtherManifests},
+	Logs:      []Log{{Program: distro.Etcd}},
+	StepsFor:  []Form{NotRunning},
 	Steps:     startEtcd,
 	Forms: map[Form]Variant{
-		Hangs: {Steps: restartEtcd},
+		Hangs:         {Steps: slices.Concat([]Step{{On: FaultyNode, Text: "Restart the etcd members that hang", Command: "{restart etcd}"}}, restartEtcd[1:])},
+		ReturnsErrors: {Steps: inspectEtcd},
 	},
 	Avoid: "Do not stop a member that responds, and remove none: each has the data.",
 }

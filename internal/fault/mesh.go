@@ -21,21 +21,22 @@ var MeshKind = &Kind{
 	Uses:      []Use{{Fault: HostNetwork}},
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{Text: "Check --mesh.join of the agent on {node}: it has to name another node"},
+		{Does: Look, Text: "Check --mesh.join of the agent on {node}: it has to name another node"},
 		{On: FaultyNode, Text: "Look for a firewall rule on TCP 7997, and on TCP and UDP 7996", Command: "{firewall} | grep -E '799[67]'"},
 	},
 	Forms: map[Form]Variant{
 		SameName: {Steps: []Step{
 			{
+				Does:    Fix,
 				Text:    "Give one of the two agents another name with --node.name, and restart it. Packages have the flags in /etc/default/grapevine",
-				Command: "systemctl restart grapevine",
+				Command: "systemctl --no-block restart grapevine",
 				Unless:  AgentInPod,
 			},
 			{Text: "Remove one of the two agents: Grapevine may be installed twice, or a second machine may have the name {node}", If: AgentInPod},
 		}},
 		WrongAddress: {Steps: []Step{
 			{Text: "Set --mesh.advertise of the agent on {node} to the address at which other nodes reach it. Packages have the flags in /etc/default/grapevine"},
-			{On: FaultyNode, Text: "Restart the agent", Command: "systemctl restart grapevine", Unless: AgentInPod},
+			{On: FaultyNode, Does: Restart, Text: "Restart the agent", Command: "systemctl --no-block restart grapevine", Unless: AgentInPod},
 		}},
 		InvalidKeys: {Steps: []Step{
 			{Text: "Correct the file that the message names. The agent on {node} reads it again by itself, but would not start with it now"},

@@ -24,13 +24,13 @@ const Routed = "routed"
 
 var firewallVariant = Variant{Steps: []Step{
 	{
-		On: FaultyNode, Does: Fix, If: UFWBlocksPort,
+		On: FaultyNode, Does: Fix, IsExact: true, If: UFWBlocksPort,
 		Text:    "Open the port in ufw for the other nodes",
 		Command: "ufw prepend allow DIRECTION from FROM to TO port PORT proto PROTOCOL",
 	},
 	{On: FaultyNode, Does: Fix, If: UFWBlocksRouting, Text: "Let ufw forward packets", Command: "ufw default allow routed"},
 	{On: FaultyNode, Text: "See the rules of the firewall that drop packets", Command: "nft list ruleset | grep -E '^table|chain|drop|reject' | grep -v 'chain KUBE-'"},
-	{Does: Fix, Text: "If the firewall still drops the packets, delete its rule, or accept the pod network before it. Do that in the program that has set the rule"},
+	{Text: "Delete any firewall rule that drops the packets, or accept the pod network before it. Do that in the program that has set the rule"},
 }}
 
 var noForwardingVariant = Variant{Steps: []Step{
@@ -42,5 +42,5 @@ var noForwardingVariant = Variant{Steps: []Step{
 var silentToPodsVariant = Variant{Remote: true, Steps: []Step{
 	{On: FaultyNode, Text: "Look for a firewall rule that drops forwarded packets", Command: "iptables-save -c | grep -E 'DROP|REJECT'"},
 	{On: Kubectl, Text: "If no rule drops the packets, look for a network policy that applies to the probe pods, also among those of the CNI plugin", Command: "kubectl get networkpolicies -A"},
-	{On: Kubectl, Text: "If no rule or policy blocks the pods, delete the pod of the CNI plugin on {node}", Command: "{network plugin}"},
+	{On: Kubectl, Does: Fix, Text: "If no rule or policy blocks the pods, delete the pod of the CNI plugin on {node}", Command: "{network plugin}"},
 }}

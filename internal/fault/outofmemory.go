@@ -14,7 +14,7 @@ var OutOfMemoryKind = &Kind{
 	Each:      true,
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
-		{On: FaultyNode, Text: "See what uses most memory", Command: "systemd-cgtop -m -n 1"},
+		{On: FaultyNode, Text: "See what uses most memory", Command: "systemd-cgtop -b -m -n 1"},
 		{On: Kubectl, Text: "Find the name of the pod by the UID in its cgroup", Command: "kubectl get pods -A -o custom-columns=UID:.metadata.uid,POD:.metadata.name"},
 		{Text: "Raise the memory limit of that pod, or undo its last change"},
 	},

@@ -37,6 +37,7 @@ var OverlayKind = &Kind{
 		{On: FaultyNode, Text: "See whether there is a route to the pods of each other node: through the tunnel, or by way of that node", Command: "{routes}"},
 		{
 			On:      Kubectl,
+			Does:    Fix,
 			Text:    "If a route is missing, delete the pod of the CNI plugin on this node. It sets the routes again",
 			Command: "{network plugin}",
 		},
@@ -57,7 +58,7 @@ var OverlayKind = &Kind{
 				"see its security groups, the source/destination check of AWS, or port security in OpenStack"},
 		}},
 		NoRoute: {Steps: []Step{
-			{On: Kubectl, Text: "Delete the pod of the CNI plugin on {node}. It sets the routes again", Command: "{network plugin}"},
+			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}. It sets the routes again", Command: "{network plugin}"},
 			{On: FaultyNode, Text: "See whether the routes are back", Command: "{routes}"},
 		}},
 		Blackhole: {Steps: []Step{
@@ -67,6 +68,7 @@ var OverlayKind = &Kind{
 			{On: FaultyNode, Text: "See whether the CNI configuration is missing", Command: "{CNI configuration}"},
 			{
 				On:      Kubectl,
+				Does:    Fix,
 				Text:    "If the configuration is missing, delete the pod of the CNI plugin on {node}. It writes the file again",
 				Command: "{network plugin}",
 			},

@@ -24,7 +24,7 @@ var PodsKind = &Kind{
 	Logs:        []Log{{SubjectPod: true, Forms: []Form{"", Crashes}}},
 	Steps: []Step{
 		{On: Kubectl, Text: "Read the events of the pod", Command: "kubectl -n {namespace} get events --field-selector involvedObject.name={name}"},
-		{On: Kubectl, Text: "Read the log of the pod", Command: "kubectl -n {namespace} logs {name} --tail=50", Unless: LogIsRead},
+		{On: Kubectl, Text: "Read the log of the pod", Command: "kubectl -n {namespace} logs {name} --tail=50"},
 	},
 	Forms: map[Form]Variant{
 		NeverRan: {Steps: []Step{
@@ -32,9 +32,9 @@ var PodsKind = &Kind{
 			{On: FaultyNode, Text: "If the image cannot be pulled, see what the registry answers", Command: "{pull image}"},
 		}},
 		Crashes: {Steps: []Step{
-			{On: Kubectl, Text: "Read the log of the pod's last run", Command: "kubectl -n {namespace} logs {name} --previous --tail=50", Unless: LogIsRead},
-			{On: Kubectl, Text: "If a new image makes the pod crash, undo the rollout", Command: "kubectl -n {namespace} rollout undo WORKLOAD"},
+			{On: Kubectl, Text: "Read the log of the pod's last run", Command: "kubectl -n {namespace} logs {name} --previous --tail=50"},
 			{Text: "If the pod's configuration is wrong, correct the ConfigMap and delete the pod"},
+			{On: Kubectl, Does: Fix, Text: "If a new image makes the pod crash, undo the rollout", Command: "kubectl -n {namespace} rollout undo WORKLOAD"},
 		}},
 	},
 }

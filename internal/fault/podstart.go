@@ -37,6 +37,7 @@ var PodStartKind = &Kind{
 		{Program: distro.Kubelet, Forms: []Form{NoSandbox, PodsUnprepared}, Topics: []string{"sandbox", "cgroup", "kube-api-access", "network is not ready"}, AboutPods: true},
 		{Program: distro.Kubelet, Forms: []Form{PodsIgnored}, Topics: []string{"watch", "status for pod"}, AboutPods: true},
 	},
+	StepsFor: []Form{NoSandbox, PodsUnprepared},
 	Steps: []Step{
 		{On: FaultyNode, Text: "Read why the kubelet does not start the pods", Command: "{log kubelet}"},
 		{On: FaultyNode, Text: "If the kubelet names the runtime or the CNI plugin, read their errors", Command: "{log runtime}"},
@@ -55,18 +56,23 @@ var PodStartKind = &Kind{
 			{On: FaultyNode, Text: "Compare the configuration and the programs of the CNI plugin with another node", Command: "{CNI configuration}; {CNI programs}"},
 			{
 				On:      Kubectl,
+				Does:    Fix,
 				Text:    "If a file is missing, delete the pod of the CNI plugin on {node}. Most plugins then install their files again",
 				Command: "{network plugin}",
 			},
 			{On: FaultyNode, Text: "If no file is missing, read the errors of the CNI plugin", Command: "{log runtime}"},
 		}},
 		NoPluginState: {Steps: []Step{
-			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}. Its successor writes the missing file", Command: "{network plugin}"},
+			{On: Kubectl, Does: Fix, IsExact: true, Text: "Delete the pod of the CNI plugin on {node}. Its successor writes the missing file", Command: "{network plugin}"},
 			{Text: "If the file stays missing, repair the pod of the CNI plugin. If the plugin was uninstalled, remove its configuration from {node}"},
+		}},
+		ImagesUnstored: {Steps: []Step{
+			{On: FaultyNode, Text: "See which file system has no space or no inodes left", Command: "df -hl; df -il"},
+			{Text: "Free space on the file system of the images, or enlarge it. If it is not full, fix the error above"},
 		}},
 		NoPodAddresses: {Steps: []Step{
 			{On: FaultyNode, Text: "See which addresses the CNI plugin has reserved. Each file names its sandbox", Command: "grep -r . /var/lib/cni/networks"},
-			{On: FaultyNode, Text: "Delete the files of sandboxes that are not in this list", Command: "{sandboxes}"},
+			{On: FaultyNode, Does: Fix, Text: "Delete the files of sandboxes that are not in this list", Command: "{sandboxes}"},
 			{Text: "If all reserved addresses are in use, add addresses to the subnet or pool of the CNI plugin, or lower maxPods of the kubelet"},
 		}},
 	},

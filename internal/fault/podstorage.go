@@ -18,7 +18,7 @@ var PodStorageKind = &Kind{
 	Logs:        []Log{{Program: distro.Kubelet, Topics: []string{"kubernetes.io/csi", "kubernetes.io/nfs", "kubernetes.io/iscsi", "kubernetes.io/fc"}, AboutPods: true}},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which storage drivers are registered on {node}", Command: "kubectl describe csinode {node}"},
-		{On: Kubectl, Text: "If the storage driver is missing, repair its pod", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
+		{On: Kubectl, Does: Fix, Text: "If the storage driver is missing, repair its pod", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
 		{On: FaultyNode, Text: "If the driver is registered, read what {subject} answers, and repair it or the network to it", Command: "{log kubelet}"},
 	},
 }

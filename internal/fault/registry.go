@@ -6,7 +6,7 @@ const Registry Name = "registry"
 // DeadProxy is the form of Registry in which the HTTP proxy of the container runtime fails.
 const DeadProxy Form = "proxy"
 
-var retryPulls = Step{On: Kubectl, Text: "Pods try again within 5 minutes. Delete those that cannot wait", Command: listWaitingPods.Command}
+var retryPulls = Step{On: Kubectl, Does: Fix, Text: "Delete the pods that cannot wait. The others try again within 5 minutes", Command: listWaitingPods.Command}
 
 // RegistryKind declares Registry.
 var RegistryKind = &Kind{

@@ -22,4 +22,14 @@ var ResolverKind = &Kind{
 		{On: FaultyNode, Text: "See which name servers the node asks. Repair them, or configure others", Command: "{read} /etc/resolv.conf"},
 		{On: FaultyNode, Text: "See whether a firewall drops the DNS queries", Command: "{firewall} | grep -w 53"},
 	},
+	Forms: map[Form]Variant{
+		InvalidFile: {Title: "The resolver file of a node is not valid", Steps: []Step{
+			{On: FaultyNode, Text: "Correct {subject}: it has to exist, and needs a line such as nameserver 192.0.2.53. Do that in the program that writes the file"},
+			{Text: "Delete the DNS pods on {node}: they read the file when they start"},
+		}},
+		Loop: {Title: "Cluster DNS forwards queries to itself", Steps: []Step{
+			{On: FaultyNode, Text: "Set resolvConf of the kubelet to a file with the real name servers, such as /run/systemd/resolve/resolv.conf, or put them into {subject}"},
+			{On: FaultyNode, Text: "Restart the kubelet. Then delete the DNS pods of the node", Command: "{restart kubelet}"},
+		}},
+	},
 }

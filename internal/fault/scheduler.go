@@ -13,13 +13,9 @@ var SchedulerKind = &Kind{
 	Level:     Cluster,
 	RunsOn:    ControlPlaneNodes,
 	Uses:      []Use{{Fault: APIServer, AnyNode: true}},
-	ChangedBy: []Thing{SchedulerSetup, InstallerFiles, OtherManifests, Credentials},
+	ChangedBy: []Thing{SchedulerSetup, InstallerFiles, OtherManifests},
 	Logs:      componentLogs(distro.Scheduler),
-	Steps:     restartComponent("kube-scheduler"),
-	Forms: map[Form]Variant{
-		NotRunning:  {Steps: startComponent("kube-scheduler")},
-		WrongServer: {Steps: correctServer("kube-scheduler")},
-		ShutsDown:   {Steps: awaitComponent("kube-scheduler")},
-		NotUpdated:  {Steps: findRefusedUpdate("kube-scheduler")},
-	},
+	StepsFor:  []Form{FailsChecks, ReturnsErrors},
+	Steps:     inspectComponent("kube-scheduler"),
+	Forms:     componentForms("kube-scheduler"),
 }

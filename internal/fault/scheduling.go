@@ -22,17 +22,18 @@ var SchedulingKind = &Kind{
 	Uses:        []Use{{Fault: Tokens, AnyNode: true}},
 	Reasons:     []Form{ClosedNodes, AwaitedProgram, ReservedNodes, NoFittingNode},
 	ChangedBy:   []Thing{SchedulerSetup, Taints},
+	StepsFor:    []Form{NoFittingNode},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which pods wait", Command: "kubectl get pods -A --field-selector spec.nodeName="},
 		{Text: "Provide what the scheduler misses: add nodes, lower the requests of pods, or correct labels and taints"},
 	},
 	Forms: map[Form]Variant{
 		AwaitedProgram: {Title: "Nodes wait for a program to set them up", Steps: []Step{
-			{On: Kubectl, Does: Fix, Text: "Repair PROGRAM, or install it if it has no pod", Command: "kubectl get pods -A -o wide"},
+			{On: Kubectl, Does: Fix, IsExact: true, Text: "Repair PROGRAM, or install it if it has no pod", Command: "kubectl get pods -A -o wide"},
 			{Does: Wait, Text: "Wait until PROGRAM removes the taint. If you remove it by hand, pods start on nodes that are not set up"},
 		}},
 		ReservedNodes: {Steps: []Step{
-			{Does: Fix, Text: "Add workers without the taint, or let the pods tolerate it. Keep the taint: it reserves these nodes"},
+			{IsExact: true, Text: "Add workers without the taint, or let the pods tolerate it. Keep the taint: it reserves these nodes"},
 			{On: Kubectl, Text: "See the taints of the nodes", Command: "kubectl get nodes -o custom-columns=:.metadata.name,:.spec.taints"},
 		}},
 		ClosedNodes: {Steps: []Step{

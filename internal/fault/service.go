@@ -24,7 +24,7 @@ var ServiceKind = &Kind{
 	Area:       NetworkArea,
 	Level:      Cluster,
 	Uses:       []Use{{Fault: Overlay}, {Fault: Tokens, AnyNode: true}, {Fault: APIServer, AnyNode: true}, {Fault: Lease}},
-	ChangedBy:  []Thing{ServiceProxySetup, Sysctls, Addresses, Credentials},
+	ChangedBy:  []Thing{ServiceProxySetup, Sysctls, Addresses},
 	Conditions: []ConditionRule{{Condition: NetworkingReady}},
 	Logs: []Log{
 		{Program: distro.KubeProxy, Forms: proxyForms},
@@ -39,11 +39,12 @@ var ServiceKind = &Kind{
 		IPVS:         {Steps: restartProxy("See whether kube-proxy has created its virtual servers", "{read} /proc/net/ip_vs | head")},
 		NFTables:     {Steps: restartProxy("See whether kube-proxy has written its rules", "nft list ruleset | grep -c 'chain service-'")},
 		ByPlugin: {Steps: []Step{
-			{On: Kubectl, Text: "Delete the pod of the CNI plugin on {node}, which implements Services", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
+			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}, which implements Services", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
 		}},
 		NotSynced: {Title: "kube-proxy does not update Services", Remote: true, Steps: []Step{
-			{On: Kubectl, Text: "See whether the role of kube-proxy is bound to its service account", Command: "kubectl get clusterrolebindings -o wide | grep node-proxier"},
-			{On: OneFaultyNode, Text: "If the role is bound, read the log of kube-proxy", Command: "{log kube-proxy}"},
+			{On: OneFaultyNode, Text: "Read why kube-proxy gets no data from the API server", Command: "{log kube-proxy}"},
+			{On: Kubectl, Text: "If its requests are forbidden, see whether the role of kube-proxy is bound to its service account", Command: "kubectl get clusterrolebindings -o wide | grep node-proxier"},
+			{Text: "If kube-proxy does not reach the API server, correct the server in its kubeconfig, and restart it"},
 		}},
 	},
 }

@@ -5,13 +5,18 @@ import "time"
 // Silent is a node that no agent reaches.
 const Silent Name = "silent"
 
-// The forms of Silent, which other agents find from outside. NotReady is one, too.
+// The forms of Silent, which other agents find from outside or the diagnosis infers. NotReady is one, too.
 const (
 	ShutDown       Form = "shut-down"       // its agent has left, and then the machine has stopped answering
 	Down           Form = "down"            // the machine does not answer
+	Left           Form = "left"            // its agent has said goodbye a moment ago
+	Restarting     Form = "restarting"      // its agent says that the machine shuts down or starts up
 	KubeletStopped Form = "kubelet-stopped" // the machine refuses connections to the kubelet
 	KubeletSilent  Form = "kubelet-silent"  // the machine answers, but the kubelet does not renew its lease
 )
+
+// MemberNodeBlank names the silent nodes that have a member of etcd.
+const MemberNodeBlank Blank = "MEMBERNODE"
 
 // RebootTime is how long a node that was shut down may be away before that is a fault. A notification follows within two minutes.
 const RebootTime = 80 * time.Second
@@ -28,19 +33,28 @@ var SilentKind = &Kind{
 	StarvedOf: Resources,
 	Uses:      []Use{{Fault: Split, AnyNode: true}},
 	ChangedBy: []Thing{Sysctls, Addresses},
+	StepsFor:  []Form{Down},
 	Steps: []Step{
-		{Text: "Look at {node} from outside: its console, its power, its hypervisor or cloud"},
+		{Does: Look, Text: "Look at {node} from outside: its console, its power, its hypervisor or cloud"},
 		{On: FaultyNode, Text: "If the node runs, look at its network from its console", Command: "{links}; {routes}"},
 		{On: FaultyNode, Text: "If the node has restarted, read what it logged before, the newest first", Command: `journalctl --no-pager -r -n 50 --until "$(uptime -s)"`},
 	},
 	Forms: map[Form]Variant{
 		ShutDown: {Title: "The node was shut down and has not come back", Steps: []Step{
 			{Text: "Switch {node} on. If it is on, look at its console: it may hang while it boots"},
-			{On: Kubectl, Text: "If the node is off on purpose, cordon it. If it is gone for good, delete its Node", Command: "kubectl cordon {node}"},
+			{On: Kubectl, Does: Fix, Text: "If the node is off on purpose, cordon it. If it is gone for good, delete its Node", Command: "kubectl cordon {node}"},
+		}},
+		Left: {Title: "The node has left", Steps: []Step{
+			{Does: Wait, Text: "Wait two minutes: {node} may be rebooting"},
+			{Text: "If {node} does not come back and is still needed, switch it on. If it runs, start its Grapevine agent"},
+		}},
+		Restarting: {Title: "The node shuts down or starts up", Steps: []Step{
+			{Does: Wait, Text: "Wait until {node} is back in service. The problems below should end then"},
+			{Does: Look, Text: "If that takes more than five minutes, look at the console of {node}"},
 		}},
 		KubeletStopped: {Title: "The node is up, but its kubelet does not run", Steps: []Step{
 			{On: FaultyNode, Text: "See why the kubelet does not run", Command: "{log kubelet}"},
-			{On: FaultyNode, Text: "Correct what the log names, and start the kubelet", Command: "{restart kubelet}"},
+			{On: FaultyNode, Does: Fix, Text: "Fix what the log names, and start the kubelet", Command: "{restart kubelet}"},
 		}},
 		KubeletSilent: {Title: "The node is up, but its kubelet does not report", Steps: []Step{
 			{On: FaultyNode, Text: "See what the kubelet logs", Command: "{log kubelet}"},
@@ -51,5 +65,5 @@ var SilentKind = &Kind{
 			{On: FaultyNode, Text: "See what the kubelet logs", Command: "{log kubelet}"},
 		}},
 	},
-	Avoid: "If {node} has an etcd member, do not touch any other control plane node until it is back.",
+	AvoidIf: map[Situation]string{HasEtcdMember: "etcd lacks the member on MEMBERNODE. Do not stop or restart another control plane node until that is back."},
 }

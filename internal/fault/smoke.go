@@ -29,10 +29,11 @@ var SmokeKind = &Kind{
 			{On: Kubectl, Text: "Find the configuration of the webhook WEBHOOK", Command: findWebhook},
 			{
 				On:      Kubectl,
+				Does:    Fix,
 				Text:    "If you can safely do without the webhook, let the API server ignore it for now",
 				Command: findWebhook + " | xargs -r kubectl patch " + ignorePatch,
 			},
-			{On: Kubectl, Text: "Repair the pods of the webhook, and set failurePolicy to Fail again", Command: "kubectl get pods -A -o wide"},
+			{On: Kubectl, Does: Fix, Text: "Repair the pods of the webhook, and set failurePolicy to Fail again", Command: "kubectl get pods -A -o wide"},
 		}},
 	},
 }

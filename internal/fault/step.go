@@ -2,6 +2,7 @@ package fault
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/distro"
@@ -13,7 +14,9 @@ type Step struct {
 	On      Place
 	Text    string
 	Command string
-	Does    Action    // empty: Start or Restart if Command is that action of package distro, otherwise Look
+	Does    Action // empty: it follows from Command
+	// IsExact is set on a first step that repairs just what the check has found. No change and no error comes before it.
+	IsExact bool
 	If      Situation // the step is only for it
 	Unless  Situation // leaves the step out
 }
@@ -31,7 +34,7 @@ const (
 	Wait    Action = "wait"
 )
 
-// Action returns what the step does.
+// Action returns what the step does. Unless it says so, a command only looks, and a step without one repairs by hand.
 func (s Step) Action() Action {
 	verb, _ := distro.Action(strings.Trim(s.Command, "{}")).Split()
 	switch {
@@ -41,6 +44,8 @@ func (s Step) Action() Action {
 		return Start
 	case verb == distro.Restart:
 		return Restart
+	case s.Command == "":
+		return Fix
 	}
 	return Look
 }
@@ -66,7 +71,11 @@ type Situation int
 const (
 	OnlyEtcdMember   Situation = iota + 1 // etcd has a single member
 	NoEtcd                                // the node has no etcd member
-	LogIsRead                             // the finding has a line from the log
+	HasEtcdMember                         // the node had a member of etcd when it last reported
+	LeadsEtcd                             // the node has the leader of etcd, and another member can take over
+	UnknownLeader                         // etcd may have several members, and the agents do not know which leads
+	NoQuorum                              // etcd has lost its quorum
+	ErrorIsKnown                          // the cause has a line from a log
 	AgentInPod                            // the agent of the node runs in a pod
 	UFWBlocksPort                         // ufw drops the packets for a port of the node, or from it
 	UFWBlocksRouting                      // ufw drops the packets of pods by default
@@ -81,6 +90,12 @@ type Variant struct {
 	Title  string // empty: that of the fault
 	Steps  []Step
 	Remote bool // the fault is that of a server outside the node, so it sets no node condition
+}
+
+// HasStepsFor reports whether steps were written for a form.
+func (k *Kind) HasStepsFor(form Form) bool {
+	_, isDeclared := k.Forms[form]
+	return isDeclared || slices.Contains(k.StepsFor, form)
 }
 
 // InForm returns the title and steps for a form. A form that is not declared has those of the fault.

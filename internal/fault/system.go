@@ -35,28 +35,29 @@ var SystemKind = &Kind{
 	Each:       true,
 	Early:      true,
 	Late:       true,
-	ChangedBy:  []Thing{Sysctls},
+	ChangedBy:  []Thing{Sysctls, KernelLimits},
 	Logs:       []Log{{Unit: string(UnitBlank), Forms: []Form{FailedService}}},
 	Steps: []Step{
 		{On: FaultyNode, Text: "See what is short, and what has failed", Command: "head /proc/pressure/*; systemctl --no-pager --state=failed,auto-restart"},
 	},
 	Forms: map[Form]Variant{
 		Forwarding: {Title: "The node does not forward packets of pods", Steps: []Step{
-			{On: FaultyNode, Text: "Let the kernel forward packets between pods", Command: "sysctl -w net.ipv4.ip_forward=1"},
-			{On: FaultyNode, Text: "Keep forwarding on after a reboot", Command: "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/99-forward.conf"},
+			{On: FaultyNode, IsExact: true, Does: Fix, Text: "Let the kernel forward packets between pods", Command: "sysctl -w SYSCTL=1"},
+			{On: FaultyNode, Does: Fix, Text: "Keep forwarding on after a reboot", Command: "echo SYSCTL=1 >/etc/sysctl.d/99-forward.conf"},
 		}},
 		BridgeUnfiltered: {Title: "Pods do not reach Services whose pods are on the same node", Steps: []Step{
-			{On: FaultyNode, Text: "Let the rules of Services apply to the bridge of the pods", Command: "modprobe br_netfilter; sysctl -w SYSCTL=1"},
+			{On: FaultyNode, IsExact: true, Does: Fix, Text: "Let the rules of Services apply to the bridge of the pods", Command: "modprobe br_netfilter; sysctl -w SYSCTL=1"},
 			{
 				On:      FaultyNode,
+				Does:    Fix,
 				Text:    "Keep the module and the setting after a reboot",
 				Command: "echo br_netfilter >/etc/modules-load.d/br_netfilter.conf; echo SYSCTL=1 >/etc/sysctl.d/99-bridge.conf",
 			},
 		}},
 		FailedService: {Steps: []Step{
-			{On: FaultyNode, Text: "See which services have failed", Command: "systemctl --no-pager --state=failed,auto-restart", Unless: LogIsRead},
-			{On: FaultyNode, Text: "Read the log of the service, and repair the error", Command: "journalctl --no-pager -u UNIT -n 30", Unless: LogIsRead},
-			{On: FaultyNode, Text: "Start the service", Command: "systemctl reset-failed UNIT; systemctl restart UNIT"},
+			{On: FaultyNode, Text: "Read why UNIT has failed", Command: "journalctl --no-pager -u UNIT -n 30"},
+			{On: FaultyNode, Does: Start, Text: "When the error is fixed, start UNIT", Command: "systemctl reset-failed UNIT; systemctl --no-block restart UNIT"},
+			{On: FaultyNode, Text: "See which other services have failed", Command: "systemctl --no-pager --state=failed,auto-restart"},
 		}},
 	},
 }

@@ -12,6 +12,6 @@ var TextfileKind = &Kind{
 	ChangedBy:   []Thing{Machine},
 	Placeholder: "FILE",
 	Steps: []Step{
-		{Text: "On {node}, look at the job that writes {subject}: its file is old, or has no valid metrics"},
+		{On: FaultyNode, Does: Look, Text: "Look at the job that writes {subject}: its file is old, or has no valid metrics"},
 	},
 }

@@ -18,9 +18,6 @@ const (
 	ResolverFiles  Thing = "resolver-files"  // resolv.conf and hosts
 	InstallerFiles Thing = "installer-files" // such as config.yaml of k3s
 	OtherManifests Thing = "other-manifests" // that are named after no component: backup.yaml may replace any static pod
-
-	Credentials          Thing = "credentials"           // certificates, keys and kubeconfigs
-	ComponentCredentials Thing = "component-credentials" // those that only the scheduler or the controller manager uses
 )
 
 // The setup of a program is its version, image, manifest, settings and files. It has the name of the fault that

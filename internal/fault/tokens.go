@@ -18,8 +18,9 @@ var TokensKind = &Kind{
 	Level:     Cluster,
 	Global:    true,
 	Reasons:   []Form{RefusedTokens},
-	ChangedBy: []Thing{APIServerSetup, Credentials},
+	ChangedBy: []Thing{APIServerSetup},
 	Logs:      []Log{{Program: distro.APIServer, Topics: []string{"token"}}},
+	StepsFor:  []Form{RefusedTokens},
 	Steps: []Step{
 		{On: Server, Text: "Restore the earlier key and issuer of service accounts on each API server. To keep new ones, add the old ones with a second --service-account-key-file or --service-account-issuer"},
 		{On: Server, Text: "Restart the API server, which reads key and issuer at its start", Command: "{restart kube-apiserver}"},

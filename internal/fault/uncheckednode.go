@@ -13,7 +13,7 @@ var UncheckedNodeKind = &Kind{
 	ChangedBy: []Thing{Machine},
 	Steps: []Step{
 		{On: Kubectl, Text: "See which nodes are not ready", Command: "kubectl get nodes -o wide"},
-		{Text: "Look at each node that is not ready from outside: its console, its power, its hypervisor or cloud"},
+		{Does: Look, Text: "Look at each node that is not ready from outside: its console, its power, its hypervisor or cloud"},
 		{Text: "If a node is switched off on purpose, cordon it. If it is gone for good, delete its Node"},
 	},
 }

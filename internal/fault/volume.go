@@ -14,6 +14,6 @@ var VolumeKind = &Kind{
 	Avoid:     "Do not replace the node: it may hold replicas of the storage.",
 	Steps: []Step{
 		{On: Kubectl, Text: "Find the claim and the storage system of the volume, and check that system", Command: "kubectl describe pv VOLUME"},
-		{On: Kubectl, Text: "When the storage works, restart the pod, so that the volume is mounted again", Command: "kubectl -n NAMESPACE delete pod NAME"},
+		{On: Kubectl, Does: Fix, Text: "When the storage works, restart the pod, so that the volume is mounted again", Command: "kubectl -n NAMESPACE delete pod NAME --wait=false"},
 	},
 }
