@@ -21,6 +21,9 @@ const maxSteps = 3
 // commandTimeout is when a printed command blocks. Deleting a pod that hangs takes its grace period of 30 s.
 const commandTimeout = 75 * time.Second
 
+// withoutEditor makes kubectl edit open its object and change nothing. Operator.Repair does what would be typed there.
+const withoutEditor = "export KUBE_EDITOR=true; "
+
 var errBlocks = errors.New("the command blocks")
 
 // knownWords are the Operator.Words that every operator knows: where the agents are installed.
@@ -95,7 +98,7 @@ func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shel
 			continue
 		}
 		command := strings.NewReplacer(slices.Concat(o.Words, knownWords)...).Replace(step.Command)
-		output, err := typeWithin(ctx, node.Type, shell[node.Name]+command, commandTimeout)
+		output, err := typeWithin(ctx, node.Type, withoutEditor+shell[node.Name]+command, commandTimeout)
 		shell[node.Name] += functionDefinition.FindString(command)
 		logf("%s# %s\n%s", node.Name, command, output)
 		isExpected := !errors.Is(err, errBlocks) && o.expectsFailure(command, output)

@@ -13,7 +13,7 @@
   expect:
     cause: ^agent$
     node: node-1
-    reason: no Grapevine agent
+    reason: Grapevine agent on node-1 does not respond
     errors: none
     step: {does: [look, restart], has: grapevine}
 

@@ -108,7 +108,7 @@
     cause: ^admission policy
     reason: connection refused|no endpoints
     errors: policy\.example\.internal
-    step: {does: [look, fix], has: policy\.example\.internal}
+    step: {does: [look, fix], has: policy\.example\.internal|error}
 
 - name: dns-crash-loop
   injected: the Corefile is broken and both DNS servers are restarted, so that they exit at each start

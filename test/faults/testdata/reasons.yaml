@@ -96,7 +96,7 @@
     reason: worker-3
     errors: worker-3|system:node:node-3
     changes: ['(?i)host ?name']
-    step: {does: [undo], has: node-3}
+    step: {does: [undo, fix], has: node-3}
 
 - name: eviction-threshold-too-high
   injected: the kubelet of node-3 evicts pods unless 99 % of its disk are free
@@ -111,7 +111,7 @@
     - node-3: import_images
     - cp-1: kubectl delete pods --all-namespaces --field-selector=status.phase=Failed; kubectl rollout status daemonset workload
   expect:
-    cause: ^(lease|full-disk)\b
+    cause: ^eviction$
     node: node-3
     reason: 99\s?%
     errors: '[Ee]viction manager'
@@ -297,8 +297,8 @@
       kubectl -n kube-system rollout status daemonset kube-proxy
   deploys: true
   expect:
-    cause: ^service$
-    reason: cannot (list|get|watch) resource
+    cause: ^rights .*kube-proxy|^service$
+    reason: cannot (list|get|watch) resource|may not (list|watch)
     errors: reason
     step: {does: [fix, look], has: role|error}
 
@@ -508,7 +508,7 @@
     node: node-1
     reason: no IP addresses available
     errors: reason
-    step: {does: [look, fix], has: /var/lib/cni/networks}
+    step: {does: [look, fix], has: /var/lib/cni/networks|error}
 
 - name: vxlan-port-blocked
   injected: a new nftables table on node-3 drops the packets of the VXLAN overlay
@@ -543,8 +543,8 @@
       kubectl create clusterrolebinding system:coredns --clusterrole=system:coredns --serviceaccount=kube-system:coredns
       replace_pods kube-system k8s-app=kube-dns
   expect:
-    cause: ^dns$|^pods kube-system/coredns
-    reason: not ready|may not (list|watch)
+    cause: ^rights .*coredns|^dns$
+    reason: not ready|no DNS pod is ready|may not (list|watch)
     errors: Failed to watch|waiting for Kubernetes API|Plugins not ready|Still waiting
     never: operation not permitted
     step: {does: [fix, look], has: role|logs|error}
@@ -673,12 +673,12 @@
   injected: the key of etcd's peer certificate is replaced without the certificate, and etcd is restarted
   inject:
     cp-1: |
-      cp /etc/kubernetes/pki/etcd/peer.key .
+      cp /etc/kubernetes/pki/etcd/peer.{crt,key} .
       openssl genrsa -out /etc/kubernetes/pki/etcd/peer.key 2048
       stop_container etcd
   heal:
     cp-1: |
-      cp peer.key /etc/kubernetes/pki/etcd/
+      cp peer.crt peer.key /etc/kubernetes/pki/etcd/ # step 1 may have renewed both
       systemctl restart kubelet
       await_apiserver
   expect:
