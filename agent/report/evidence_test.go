@@ -40,6 +40,7 @@ Error:     swap is on (in kubelet.service on b)
 	indented := "  " + strings.ReplaceAll(strings.TrimSuffix(evidence, "\n"), "\n", "\n  ") + "\n"
 	onB := diagnosis.Problem{Node: "b", Result: health.Result{Log: &g.OtherLogs[0].LogLine}}
 	event := history.Event{Kind: history.Cause, Text: g.Text, Log: g.Log, OtherLogs: g.OtherLogs}
+	effect := history.Event{Kind: history.Result, Check: "lease", Text: "x", Log: new(logged("c", "swap is on"))}
 	for name, test := range map[string]struct{ got, want string }{
 		"cause":    {TextFor(&diagnosis.Status{Causes: []diagnosis.Cause{{Group: g}}}, to), "CAUSE: kubelet does not answer: connection refused\n" + evidence + "On a and b"},
 		"no cause": {TextFor(&diagnosis.Status{Status: g.Status, Unexplained: []diagnosis.Group{g}}, to), "connection refused\n" + evidence},
@@ -54,7 +55,7 @@ Error:     swap is on (in kubelet.service on b)
 		"node without a cause": {
 			ResultsTextFor(&diagnosis.Status{Problems: []diagnosis.Problem{onB}}, nil, to), "\n  Error:     swap is on (in kubelet.service on b)\n",
 		},
-		"history": {History(to, []history.Event{event}), "kubelet does not answer\n" + indented},
+		"history": {History(to, []history.Event{event, effect}), "kubelet does not answer\n" + indented},
 	} {
 		if !strings.Contains(test.got, test.want) || strings.Count(test.got, "swap is on") != 1 {
 			t.Errorf("%s:\n%s", name, test.got)

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ func History(to screen.Screen, events []history.Event) string {
 	}
 	var sections []string
 	causes, others := history.Merge(events)
+	removeErrorsOfEffects(causes, others)
 	if len(causes) > 0 {
 		sections = append(sections, to.Bold("CAUSES")+"\n"+layout(to, causes))
 	}
@@ -35,6 +37,19 @@ func History(to screen.Screen, events []history.Event) string {
 		sections = append(sections, to.Wrap(omission, "")+"\n")
 	}
 	return strings.Join(sections, "\n")
+}
+
+// removeErrorsOfEffects removes the errors of problems that began during a cause. They mostly say that a node does not
+// reach what has failed, and would hide the error of the cause.
+func removeErrorsOfEffects(causes, others []history.Problem) {
+	for i := range others {
+		p := &others[i]
+		if slices.ContainsFunc(causes, func(cause history.Problem) bool { return p.BeganDuring(&cause) }) {
+			p.Log = nil
+			p.OtherLogs = nil
+			p.MoreLogsOn = nil
+		}
+	}
 }
 
 // historyTable is for pipes: each problem is one line, with its details.

@@ -42,7 +42,7 @@ func (h *historyPage) text(recordedBy string) string {
 	for _, cause := range h.Causes {
 		addRow("", &cause.Problem, cause.Evidence())
 		for i := range cause.Problems {
-			addRow("  ", &cause.Problems[i], cause.OtherEvidence(&cause.Problems[i]))
+			addRow("  ", &cause.Problems[i], nil) // their errors would hide that of the cause
 		}
 	}
 	for i := range h.Others {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 )
 
@@ -113,12 +112,4 @@ func around(p *history.Problem, now time.Time) timeRange {
 	end := cmp.Or(p.End(), now)
 	margin := max(5*time.Minute, end.Sub(p.Start())/4)
 	return timeRange{From: p.Start().Add(-margin).Truncate(time.Minute), To: history.EndOfMinute(end.Add(margin))}
-}
-
-// OtherEvidence returns the evidence of a problem at the time of the cause, unless the cause has the same error.
-func (c pastCause) OtherEvidence(p *history.Problem) []diagnosis.Evidence {
-	if p.Log.IsAmong(c.Evidence()) {
-		return nil
-	}
-	return p.Evidence()
 }
