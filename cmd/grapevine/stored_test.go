@@ -105,8 +105,8 @@ func TestReleasedEvidence(t *testing.T) {
 	words := strings.Join(strings.Fields(shown), " ") // without the line breaks
 	for _, want := range []string{
 		"sdb is read-only",
-		`n3: failed to run Kubelet: cgroup driver "cgroupfs" differs from that of the runtime, token=***`,
-		"n3: /var/lib/kubelet/config.yaml (cgroupDriver from systemd to cgroupfs)",
+		`Error: failed to run Kubelet: cgroup driver "cgroupfs" differs from that of the runtime, token=*** (in /var/log/kubelet.log on n3)`,
+		"Changed: /var/lib/kubelet/config.yaml on n3 (cgroupDriver from systemd to cgroupfs)",
 	} {
 		if !strings.Contains(words, want) {
 			t.Errorf("%q is missing in:\n%s", want, shown)
