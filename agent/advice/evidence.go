@@ -22,8 +22,8 @@ func (w *writer) followEvidence() {
 		w.writeAll(own)
 	case len(changes) > 0:
 		w.writeUndo(changes)
-		w.writeAll(w.startAfterUndo(own))
-		w.writeLogs(readerOf(changes[0].Key))
+		w.writeAll(w.afterUndo(own))
+		w.writeLogs(c.readerOf(changes[0].Key))
 	case len(c.Errors) > 0 && !beginsWithFix(own):
 		w.writeFix(own)
 		w.writeAll(own)
@@ -69,15 +69,15 @@ func (w *writer) writeFix(own []fault.Step) {
 	w.writeOn(c.on(nodes), step)
 }
 
-// startAfterUndo returns the start or restart with which the steps of the fault begin, unless the undoing has restarted
-// something. The other steps search for a reason, which is known.
-func (w *writer) startAfterUndo(own []fault.Step) []fault.Step {
+// afterUndo returns the first step of the fault if it is still of use: a start or restart, or the next thing to try for a
+// fault without a log. The other steps search for a reason, which is known.
+func (w *writer) afterUndo(own []fault.Step) []fault.Step {
 	hasCommand := slices.ContainsFunc(w.steps, func(s Step) bool { return s.Command != "" })
 	if hasCommand || len(own) == 0 {
 		return nil
 	}
 	first := own[0]
-	if first.Action() != fault.Start && first.Action() != fault.Restart {
+	if !first.Action().Starts() && len(w.cause.Fault.LogsFor(w.cause.Form)) > 0 {
 		return nil
 	}
 	first.Text = ifItLasts(first.Text)
@@ -135,7 +135,7 @@ func (c *Cause) followService(steps []fault.Step) []fault.Step {
 		return steps
 	}
 	restart := steps[0]
-	if restart.Action() != fault.Start && restart.Action() != fault.Restart {
+	if !restart.Action().Starts() {
 		return steps
 	}
 	service := string(fault.ServiceBlank)

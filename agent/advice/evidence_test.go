@@ -187,6 +187,15 @@ func TestStepsFollowTheEvidence(t *testing.T) {
 			$ kubectl -n kube-system rollout undo deployment/coredns
 			look: Where kubectl works: If the problem lasts, read the log of the pod's last run.
 			$ kubectl -n kube-system logs coredns-x --previous --tail=50`},
+		{"the CA is gone from a worker", faultOn(fault.KubeletKind, fault.NotRunning, one).
+			withChange(change.Credential, "/etc/kubernetes/pki/ca.crt", change.Removed, "", one), `
+			undo: On n1: Put /etc/kubernetes/pki/ca.crt back, and restart the kubelet. Pods keep running.
+			$ systemctl restart kubelet
+			look: On n1: If the problem lasts, read the log of the kubelet.
+			$ journalctl --no-pager -u kubelet -n 50`},
+		{"a node is silent after a change", faultOn(fault.SilentKind, "", one).withChange(change.Addresses, "network interfaces", "edited", "", one), `
+			undo: On n1: Undo the change of the network interfaces.
+			look: If the problem lasts, look at n1 from outside: its console, its power, its hypervisor or cloud.`},
 		{"subnet.env is missing", faultOn(fault.PodStartKind, fault.NoPluginState, one).withError(one), `
 			fix: Where kubectl works: Delete the pod of the CNI plugin on n1. Its successor writes the missing file.
 			$ kubectl get pods -A -o wide --field-selector spec.nodeName=n1

@@ -121,7 +121,7 @@ func TestRulesOfSteps(t *testing.T) {
 	report := reportOnce(t)
 	for _, c := range withEvidence() {
 		steps, _ := For(&c)
-		if first := steps[0].Action; (first == fault.Start || first == fault.Restart) && !mayRestartFirst(&c) {
+		if steps[0].Action.Starts() && !mayRestartFirst(&c) {
 			report(&c, "a restart comes first: "+steps[0].Text)
 		}
 		hasLog := slices.ContainsFunc(steps, func(s Step) bool { return readsLog.MatchString(s.Command) || s.Text == askProvider })

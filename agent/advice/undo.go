@@ -116,7 +116,7 @@ func (c *Cause) restartFor(thing change.Key) (name, command string) {
 	if service := path.Base(path.Dir(thing.Name)); slices.Contains(hostServices, service) {
 		return service, "systemctl --no-block restart " + service
 	}
-	program := readerOf(thing)
+	program := c.readerOf(thing)
 	if program == "" {
 		return "", ""
 	}
@@ -135,15 +135,19 @@ var programOfSetup = map[fault.Thing]distro.Program{
 	fault.ServiceProxySetup:      distro.KubeProxy,
 }
 
-// readerOf returns the program whose restart makes a change take effect; empty if that needs none.
-func readerOf(thing change.Key) distro.Program {
+// readerOf returns the program whose restart makes a change take effect; empty if that needs none. Of several that read a
+// file, it is the one that fails.
+func (c *Cause) readerOf(thing change.Key) (reader distro.Program) {
 	for _, effect := range thing.Effects() {
+		program := programOfSetup[effect.Thing]
 		needsRestart := len(effect.Readers) > 0 || thing.Kind == change.Version
-		if program := programOfSetup[effect.Thing]; program != "" && needsRestart {
-			return program
+		isFaulty := effect.Thing == fault.SetupOf(c.Fault.Name)
+		isBest := reader == "" || isFaulty
+		if program != "" && needsRestart && isBest {
+			reader = program
 		}
 	}
-	return ""
+	return reader
 }
 
 // nameOf returns what a restart of a program restarts on c.Node.

@@ -177,7 +177,7 @@ func (t *tracker) classifyFinding(finding *check.Finding, p *problem) {
 	case p.kind == conntrackFull:
 		finding.Is(fault.TableFull)
 	case p.kind == neighboursFull:
-		finding.ExhaustedFrom(0) // the kernel reports it only when it is full
+		finding.Is(fault.NeighboursFull).ExhaustedFrom(0) // the kernel reports it only when it is full
 	case p.damage == brokenGPU, p.damage == brokenMemory:
 		finding.Is(fault.Fatal)
 	case p.kind == gpuError:

@@ -102,7 +102,7 @@ func inspectComponent(name string) []Step {
 // renewUntrusted has the steps for a server whose certificate the agent rejects.
 var renewUntrusted = Variant{Steps: []Step{
 	{On: FaultyNode, Text: "See which certificates are not valid", Command: "grapevine check certificates", Unless: AgentInPod},
-	{Text: "If the certificate of the server has expired, renew it as the runbook certificates says. Otherwise correct the CA, the name or the clock that the error names"},
+	{Text: "Renew the certificate of the server if it has expired: see grapevine runbook certificates. Otherwise correct the CA, the name or the clock that the error names"},
 }}
 
 func correctServer(name string) []Step {

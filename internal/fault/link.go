@@ -5,7 +5,8 @@ const Link Name = "link"
 
 // The forms of Link.
 const (
-	TableFull Form = "table-full" // of tracked connections
+	TableFull      Form = "table-full"      // of tracked connections
+	NeighboursFull Form = "neighbours-full" // the table with the hardware addresses of other hosts
 )
 
 // LinkKind declares Link.
@@ -22,6 +23,14 @@ var LinkKind = &Kind{
 		{On: FaultyNode, Text: "Look at the link, then at its cable and the port at the other end", Command: "{links}; {kernel log} | grep -i link | tail"},
 	},
 	Forms: map[Form]Variant{
+		NeighboursFull: {Steps: []Step{
+			{
+				On: FaultyNode, Does: Fix,
+				Text:    "Double the limits of the neighbour tables",
+				Command: "for s in net.ipv4.neigh.default.gc_thresh3 net.ipv6.neigh.default.gc_thresh3; do sysctl -w $s=$((2 * $(sysctl -n $s))); done",
+			},
+			{Text: "Keep the new limits after a reboot: add them to the sysctls of {node}"},
+		}},
 		TableFull: {Steps: []Step{
 			{
 				On:      FaultyNode,

@@ -34,6 +34,9 @@ const (
 	Wait    Action = "wait"
 )
 
+// Starts reports whether the action is a start or a restart.
+func (a Action) Starts() bool { return a == Start || a == Restart }
+
 // Action returns what the step does. Unless it says so, a command only looks, and a step without one repairs by hand.
 func (s Step) Action() Action {
 	verb, _ := distro.Action(strings.Trim(s.Command, "{}")).Split()
