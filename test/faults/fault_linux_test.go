@@ -34,7 +34,7 @@ type fault struct {
 	// Notifies means that a fault of the first table has to send a critical notification. Others with a cause may send one.
 	Notifies bool
 
-	// Operator does what the status advises. Its fields words, failures, skips and conditions are among those of the fault.
+	// Operator does what the status advises. Its fields words, failures and skips are among those of the fault.
 	Operator kubeadm.Operator `yaml:",inline"`
 	// After is what the operator does by hand after a step, by a part of the text of that step.
 	After map[string]script

@@ -51,9 +51,6 @@ func TestOperatorsRecognizeSteps(t *testing.T) {
 	steps := readStepTexts(t, "internal/fault/*.go", "internal/distro/*.go", "agent/advice/advice.go")
 	for _, f := range readAllFaults(t) {
 		parts := slices.Concat(slices.Sorted(maps.Keys(f.After)), f.Operator.Skips)
-		for _, condition := range f.Operator.Conditions {
-			parts = append(parts, condition.Text)
-		}
 		for _, part := range parts {
 			if !slices.ContainsFunc(steps, func(step string) bool { return strings.Contains(step, part) }) {
 				t.Errorf("no step contains %q: change it in the fault %s, in testdata/*.yaml", part, f.Name)

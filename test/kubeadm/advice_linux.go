@@ -42,20 +42,12 @@ type Operator struct {
 	Failures []Failure
 	// Skips are parts of the texts of steps that do not apply.
 	Skips []string
-	// Conditions are for steps that apply only sometimes.
-	Conditions []Condition
 }
 
 // Failure is a command that ends with an error, such as one that asks a server which is down.
 type Failure struct {
 	Command string // its beginning
 	Output  string // a part of what it has to print then
-}
-
-// Condition is what an operator finds out before a step. The step is done if the command ends with 0.
-type Condition struct {
-	Text    string // a part of the step's
-	Command string // typed where the step's command is
 }
 
 // Action is what an operator does after a step with this text.
@@ -93,10 +85,6 @@ func (c *Cluster) FollowAdvice(ctx context.Context, steps []advice.Step, o Opera
 func (c *Cluster) doStep(ctx context.Context, step advice.Step, o Operator, shell shell, logf func(format string, args ...any)) error {
 	var errs []error
 	for _, node := range c.placesOf(step) {
-		if !o.applies(ctx, step, node, shell) {
-			logf("does not apply: %s", step.Text)
-			continue
-		}
 		command := strings.NewReplacer(slices.Concat(o.Words, knownWords)...).Replace(step.Command)
 		output, err := typeWithin(ctx, node.Type, withoutEditor+shell[node.Name]+command, commandTimeout)
 		shell[node.Name] += functionDefinition.FindString(command)
@@ -123,17 +111,6 @@ func typeWithin(ctx context.Context, typeIn func(context.Context, string) (strin
 		return output, fmt.Errorf("%w for more than %s: %w", errBlocks, limit, err)
 	}
 	return output, err
-}
-
-// applies reports whether a step has no condition, or one that is true on a node.
-func (o Operator) applies(ctx context.Context, step advice.Step, node *machine.Machine, shell shell) bool {
-	for _, condition := range o.Conditions {
-		if strings.Contains(step.Text, condition.Text) {
-			_, err := node.Type(ctx, shell[node.Name]+condition.Command)
-			return err == nil
-		}
-	}
-	return true
 }
 
 func (o Operator) expectsFailure(command, output string) bool {

@@ -5,7 +5,7 @@
   inject: {cp-1: lead_etcd, site: slow down the disk of etcd}
   after: {what else writes to the disk: {site: heal the disks}}
   words: [move-leader ID, 'move-leader $(etcdctl member list | grep cp-2 | cut -d, -f1)']
-  conditions: [{text: Make the other member the etcd leader, command: 'etcdctl endpoint status | cut -d, -f9 | grep true'}]
+  failures: [{command: etcdctl, output: no leader endpoint}] # the members may have elected another one meanwhile
   expect:
     cause: ^etcd-disk /var/lib/etcd$
     node: cp-1

@@ -4,7 +4,9 @@
   injected: four of six nodes are switched off, among them two of three etcd members
   inject: {power-off: cp-2 cp-3 node-1 node-2}
   skips: [Log in to a node of the other side, find where packets stop]
-  after: {check power: {power-on: cp-2 cp-3 node-1 node-2}}
+  after: # the status has one of these steps, depending on whether it knows that etcd has no quorum
+    from outside: &all-on {power-on: cp-2 cp-3 node-1 node-2}
+    check power: *all-on
   expect:
     cause: ^(split|silent|lost-quorum)$
     reason: partitioned|unreachable|lost its quorum

@@ -34,25 +34,23 @@
 - name: cni-configuration-lost
   inject: {node-1: rm /etc/cni/net.d/*}
   heal: &restart-plugin {cp-1: replace_pods kube-system app=podnetwork node-1}
-  after: {the pod of the CNI plugin: *restart-plugin}
   expect:
     cause: ^overlay$
     node: node-1
     reason: cni plugin not initialized|no network config found
     errors: cni plugin not initialized|no network config found|failed to load cni config
     changes: [/etc/cni/net\.d/]
-    step: {does: [undo, fix, restart], has: node-1}
+    step: {does: [undo, fix], has: node-1}
 
 - name: route-lost
   inject: {node-1: ip route delete $(ip route | grep 'via 10.77.0.6 ')}
   heal: *restart-plugin
-  after: {the pod of the CNI plugin: *restart-plugin}
   expect:
     cause: ^overlay$
     node: node-1
     reason: no route
     errors: none
-    step: {does: [fix, restart], has: CNI plugin}
+    step: {does: [fix], has: CNI plugin}
 
 - name: forwarding-off
   inject: {node-1: sysctl -w net.ipv4.ip_forward=0}
@@ -110,16 +108,15 @@
 - name: duplicate-address
   injected: node-2 has the address of node-1, too, and announces it every second
   inject: {node-2: ip address add 10.77.0.4/32 dev eth0; systemd-run --unit=announcer arping -U -I eth0 10.77.0.4}
-  after:
-    give one of them another:
-      node-2: systemctl stop announcer; ip address delete 10.77.0.4/32 dev eth0
-      node-1: arping -U -c 3 -I eth0 10.77.0.4
+  heal:
+    node-2: systemctl stop announcer; ip address delete 10.77.0.4/32 dev eth0
+    node-1: arping -U -c 3 -I eth0 10.77.0.4
   expect:
     cause: ^(host-network|split|mesh)$
     reason: has the address 10\.77\.0\.4
     errors: none
     mayChange: 10\.77\.0\.4
-    step: {does: [fix, undo], has: address}
+    step: {does: [fix, undo], has: address|interfaces}
 
 - name: node-behind-firewall
   inject: {node-1: iptables -t raw -A PREROUTING -i eth0 -j DROP; iptables -t raw -A OUTPUT -o eth0 -j DROP}

@@ -395,7 +395,7 @@
     cause: ^scheduling$
     reason: untolerated taint
     errors: none
-    mayChange: taint
+    changes: [taint]
     step: {does: [undo, fix], has: taint}
 
 - name: kubelet-port-blocked

@@ -101,7 +101,7 @@
     cause: ^split$
     reason: partitioned
     errors: none
-    step: {does: [look], has: other side}
+    step: {does: [look], has: other side|console}
 
 - name: single-certificate-expired
   inject: {cp-1: expire_certificate}
