@@ -389,7 +389,7 @@
 - name: workers-tainted
   injected: all workers get a taint
   inject: {cp-1: kubectl taint nodes node-1 node-2 node-3 maintenance=true:NoSchedule}
-  heal: {cp-1: kubectl taint nodes node-1 node-2 node-3 maintenance- || true} # step 1 may have removed it
+  heal: {cp-1: kubectl taint nodes node-1 node-2 node-3 maintenance-}
   deploys: true
   expect:
     cause: ^scheduling$
