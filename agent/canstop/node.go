@@ -21,7 +21,6 @@ var checks = []string{"etcd", "apiserver", "scheduler", "controller-manager", "k
 type State struct {
 	Instances map[fault.Name]bool `json:"instances,omitempty"` // by component: whether it is ready
 	Etcd      []Member            `json:"etcd,omitempty"`      // the members that it checks
-	Datastore string              `json:"datastore,omitempty"` // the database on it that the cluster has in place of etcd
 
 	Maintenance   string    `json:"maintenance,omitempty"`   // such as "cordoned"
 	CordonedSince time.Time `json:"cordoned_since,omitzero"` // zero if it is not known
@@ -49,7 +48,6 @@ func stateOf(snapshot *health.Snapshot) (s State) {
 	for _, state := range health.EtcdStates(snapshot.FactsOf(health.EtcdStateFact)) {
 		s.Etcd = append(s.Etcd, Member{EtcdState: state, Address: state.Endpoint})
 	}
-	s.Datastore = snapshot.FactsOf(health.Datastore).About("").Value
 	for _, f := range snapshot.FactsOf(health.CordonedSince) {
 		s.CordonedSince = f.Time()
 	}
@@ -98,6 +96,8 @@ type Node struct {
 	KubernetesName string // empty if it is not known
 	Host           string // its IP address in the mesh
 
+	Datastore string // the database on it that the cluster has in place of etcd
+
 	Addresses []string     // that its Node has, and that its API server advertises
 	Uses      []health.Use // empty if its agent has version 0.3.0 or older
 
@@ -125,6 +125,7 @@ func nodeOf(v *clusterview.Node) Node {
 	}
 	n.Host, _, _ = net.SplitHostPort(v.Member.Gossip)
 	n.Maintenance = v.Member.Maintenance
+	n.Datastore = snapshot.FactsOf(health.Datastore).About("").Value
 	n.Uses = health.UsesOf(snapshot)
 	for _, f := range snapshot.FactsOf(health.Addresses) {
 		n.Addresses = append(n.Addresses, strings.Fields(f.Value)...)
