@@ -15,7 +15,7 @@ import (
 type Step struct {
 	Text    string `json:"text"`              // what to do, and where
 	Command string `json:"command,omitempty"` // to be typed there
-	// Action is empty in what versions before 0.4.0 have stored or sent.
+	// Action is what the step does: undo, fix, start, restart, look or wait. Versions up to 0.3.0 do not have it.
 	Action fault.Action `json:"action,omitempty"`
 }
 
