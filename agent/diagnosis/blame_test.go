@@ -1,14 +1,43 @@
 package diagnosis_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/grapevine-mesh/grapevine/agent/advice"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
+
+func TestWhoLendsItsSteps(t *testing.T) {
+	for name, tc := range map[string]struct {
+		checks   map[string]health.Status
+		ifBroken bool
+		isLent   bool
+	}{
+		"the clock is not checked":   {isLent: true},
+		"its check has no result":    {checks: map[string]health.Status{"clock": health.Unknown}, isLent: true},
+		"its check is OK":            {checks: map[string]health.Status{"clock": health.OK}},
+		"the error does not name it": {ifBroken: true},
+	} {
+		s := parseExample(t, "0s n1 critical certificates /pki/ca.crt blames=clock")
+		if tc.checks["clock"] == health.Unknown {
+			s.Problems = append(s.Problems, found(0, "n1", "clock", "peers", health.Unknown, "cannot be compared"))
+		}
+		s.Problems[0].IfBroken = tc.ifBroken
+		s.Nodes[0].Checks = tc.checks
+		own := parseExample(t, "0s n1 critical certificates /pki/ca.crt")
+		prepared.Fresh().Diagnose(s)
+		prepared.Fresh().Diagnose(own)
+		hasOwnSteps := slices.EqualFunc(s.Causes[0].Next, own.Causes[0].Next, func(a, b advice.Step) bool { return a.Text == b.Text })
+		if hasOwnSteps == tc.isLent {
+			t.Errorf("%s: got %v", name, s.Causes[0].Next)
+		}
+	}
+}
 
 func TestLineOfBlamedNode(t *testing.T) {
 	problem := health.Result{
