@@ -90,6 +90,9 @@ func (q *question) choose(log excerpt) (record, bool) {
 	if exit, ok := q.findExit(runs, habits); ok {
 		return exit, !q.isEffect(&exit)
 	}
+	if runs[len(runs)-1].wasStopped { // it is down because of that, whatever it has complained of before
+		return record{}, false
+	}
 	if repeated, ok := q.findRepeated(runs, habits, log.isTruncated); ok {
 		return repeated, true
 	}

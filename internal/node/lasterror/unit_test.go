@@ -3,6 +3,7 @@ package lasterror
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/node/journal"
 )
@@ -46,5 +47,22 @@ func TestServiceStartsUntilItIsReady(t *testing.T) {
 func TestEventWithoutARunEndsNothing(t *testing.T) {
 	if got := reportsOf([]journal.Entry{{Event: journal.StopBegun, IsFromRoot: true}}); len(got) > 0 {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestStoppedServiceHasNoReason(t *testing.T) {
+	now := time.Now()
+	complaint := func(ago time.Duration) journal.Entry {
+		return journal.Entry{Message: forbidden, Invocation: "a", Time: now.Add(-ago)}
+	}
+	q := question{state: stopped, now: now, began: now, onset: now.Add(-usualLead)}
+	for _, wasStopped := range []bool{true, false} {
+		log := excerpt{
+			records: recordsOf([]journal.Entry{complaint(5 * time.Second), complaint(15 * time.Second), complaint(25 * time.Second)}),
+			reports: map[string]report{"a": {wasStopped: wasStopped}},
+		}
+		if r, found := q.choose(log); found == wasStopped {
+			t.Errorf("stopped %v: got %q", wasStopped, r.text)
+		}
 	}
 }
