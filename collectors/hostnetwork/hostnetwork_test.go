@@ -50,7 +50,7 @@ func TestBetweenHosts(t *testing.T) {
 		"slow": {netsim.Link{Delay: 500 * time.Millisecond}, none, health.Warning, "host network to n2 takes "},
 		"half is lost": {none, netsim.Link{Drop: checktest.EverySecondRequest()}, health.Critical,
 			"loses 50 % of the packets: 5 of 10 to 10.77.0.2, 0 on the way there and 5 on the way back"},
-		"cut":                 {cut, none, health.Critical, ": no response from 10.77.0.2"},
+		"cut":                 {cut, none, health.Critical, "cannot reach n2: no response from 10.77.0.2"},
 		"cut on the way back": {none, cut, health.Critical, "cannot reach"},
 		"no UDP": {netsim.Link{Drop: echoUDP}, none, health.Warning,
 			"carries TCP, but not UDP: no response from 10.77.0.2, allow UDP port 7998"},

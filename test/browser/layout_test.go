@@ -5,7 +5,9 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 // expect fails unless a JavaScript expression has a value, as text.
@@ -38,7 +40,9 @@ func TestLineBreaksOnPhones(t *testing.T) {
 	a := &agent{address: "127.0.0.1:0"}
 	a.show(t, "recorded")
 	const command = "etcdctl --cacert=/etc/kubernetes/pki/etcd/healthcheck-client.crt --experimental-initial-corrupt-check-timeout 'a&b'"
-	a.status.Load().Causes[0].Next[0].Command = command
+	cause := &a.status.Load().Causes[0]
+	cause.Next[0].Command = command
+	cause.Log = &diagnosis.LastError{LogLine: health.LogLine{Source: "/var/log/pods/kube-system_etcd-cp-1/etcd/0.log", Text: command}, Node: "cp-1"}
 	defer a.start(t)()
 	page.Do(chromedp.Navigate("http://" + a.address))
 	page.expect(`document.querySelector(".command code").innerText`, command)

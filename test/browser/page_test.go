@@ -183,13 +183,13 @@ func TestPageOnPhone(t *testing.T) {
 
 var pictures = flag.String("pictures", "", "directory to which the pictures of the documentation are written; empty: a temporary one")
 
-// TestPictures takes the pictures of the documentation. They show a status that make test-faults has
-// recorded.
+// TestPictures takes the pictures of the documentation. They show the output of grapevine status -o json
+// after flag was typed in the demo.
 func TestPictures(t *testing.T) {
 	dir := cmp.Or(*pictures, t.TempDir())
 	page := Open(t)
 	a := &agent{address: "127.0.0.1:0"}
-	a.show(t, "recorded")
+	a.show(t, "wrong-setting")
 	defer a.start(t)()
 	for _, scheme := range []string{"light", "dark"} {
 		page.Do(colorScheme(scheme), chromedp.EmulateViewport(1280, 800), chromedp.Navigate("http://"+a.address))

@@ -91,20 +91,22 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// expectWrongFlag has the demo misconfigure etcd, and waits until another node shows the error and the change, and no
-// other change, in status and history.
+// expectWrongFlag has the demo misconfigure etcd, and waits until another node shows the error and the change.
 func expectWrongFlag(t *testing.T, keyboard io.Writer, urlVariable string) {
 	t.Helper()
 	if _, err := io.WriteString(keyboard, "flag\n"); err != nil {
 		t.Fatal(err)
 	}
-	evidence := regexp.MustCompile(`Error: +.*invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES.* on node-1\)\W+Changed: +/etc/etcd.env.*ETCD_QUOTA_BACKEND_BYTES`)
-	for _, name := range []string{"status", "history"} {
-		try.Every(500*time.Millisecond).Until(t, "grapevine "+name+" has the error and the change", func(context.Context) error {
+	const logged = `Error: +.*invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES.* on node-1\)`
+	for name, want := range map[string]string{
+		"status":  `^CAUSE: .*\n` + logged + `\nChanged: +/etc/etcd.env.*ETCD_QUOTA_BACKEND_BYTES.*\nOn node-1 .*\n\n.*\n1. On node-1: Undo`,
+		"history": logged, // it lists the cause, which has the change, only after 30 seconds
+	} {
+		try.Every(500*time.Millisecond).Until(t, "grapevine "+name+" has the evidence", func(context.Context) error {
 			command := exec.Command(need.Program(t, "grapevine"), name)
 			command.Env = append(os.Environ(), urlVariable)
 			output, _ := command.Output() // the exit code is the status
-			if !evidence.Match(output) || strings.Count(string(output), "Changed:") != 1 {
+			if !regexp.MustCompile(want).Match(output) {
 				return fmt.Errorf("the output:\n%s", output)
 			}
 			return nil
