@@ -101,6 +101,8 @@ func reloadedBy(program string) Effect {
 func (k Key) runtimeEffects() []Effect {
 	program := k.program()
 	switch {
+	case strings.HasSuffix(k.Name, "/agent/etc/containerd/config.toml"): // k3s and RKE2 write it at each start, from files that are watched
+		return nil
 	case strings.Contains(k.Name, "/docker/"):
 		return []Effect{readBy("docker")}
 	case program == "runc", program == "crun", strings.HasPrefix(program, "containerd-shim"): // started for each container

@@ -17,6 +17,8 @@ func TestWhatAChangeIsPartOf(t *testing.T) {
 		"kubelet-file /etc/default/kubelet":                        {fault.KubeletSetup},
 		"setting kubelet cgroupDriver":                             {fault.KubeletSetup},
 		"runtime-file /etc/crio/crio.conf":                         {fault.RuntimeSetup},
+		"runtime-file /k3s/agent/etc/containerd/config.toml.tmpl":  {fault.RuntimeSetup},
+		"runtime-file /k3s/agent/etc/containerd/config.toml":       nil,
 		"version runtime":                                          {fault.RuntimeSetup},
 		"version docker":                                           {fault.RuntimeSetup},
 		"network-file /opt/cni/bin":                                {fault.NetworkPluginSetup},
