@@ -28,7 +28,7 @@ func TestNames(t *testing.T) {
 
 func TestRunbookIndex(t *testing.T) {
 	text := readPage(t, getAsBrowser(t, loadStatus(t, "slow-disk"), "/runbooks/"))
-	for _, want := range []string{"etcd-disk critical etcd's disk is slow or fails", "GrapevineAbsent Prometheus receives no results from any agent of the cluster"} {
+	for _, want := range []string{"etcd-disk critical The disk below etcd is slow or fails", "GrapevineAbsent Prometheus receives no results from any agent of the cluster"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("lacks %q: %s", want, text)
 		}

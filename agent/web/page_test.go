@@ -323,7 +323,7 @@ func TestPageAsText(t *testing.T) {
 
 func TestRunbook(t *testing.T) {
 	a := loadStatus(t, "slow-disk")
-	if text := readPage(t, getAsBrowser(t, a, "/runbooks/"+a.status.Causes[0].Runbook)); !strings.Contains(text, "etcd-disk: etcd's disk is slow or fails") {
+	if text := readPage(t, getAsBrowser(t, a, "/runbooks/"+a.status.Causes[0].Runbook)); !strings.Contains(text, "etcd-disk: The disk below etcd is slow or fails") {
 		t.Error(text)
 	}
 	cfg, _ := testConfig()

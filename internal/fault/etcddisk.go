@@ -12,7 +12,7 @@ const (
 // EtcdDiskKind declares EtcdDisk.
 var EtcdDiskKind = &Kind{
 	Name:       EtcdDisk,
-	Title:      "etcd's disk is slow or fails",
+	Title:      "The disk below etcd is slow or fails",
 	Area:       ControlPlaneArea,
 	Level:      Ground,
 	StarvedOf:  []Resource{DiskIO},
