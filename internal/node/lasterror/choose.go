@@ -38,6 +38,8 @@ type question struct {
 	began   time.Time // when the check first found the fault
 	onset   time.Time // until then the program is considered to have worked
 	outages []Outage
+
+	wasStopped bool // systemd says that its service is stopped. The journal may not have that event
 }
 
 func (q *question) isDown() bool { return q.state == stopped || q.state == crashing }
@@ -90,7 +92,7 @@ func (q *question) choose(log excerpt) (record, bool) {
 	if exit, ok := q.findExit(runs, habits); ok {
 		return exit, !q.isEffect(&exit)
 	}
-	if runs[len(runs)-1].wasStopped { // it is down because of that, whatever it has complained of before
+	if q.wasStopped { // it is down because of that, whatever it has complained of before
 		return record{}, false
 	}
 	if repeated, ok := q.findRepeated(runs, habits, log.isTruncated); ok {

@@ -110,6 +110,8 @@ func newQuestion(kind *fault.Kind, declared fault.Log, problem *health.Result, o
 	if kind.Late {
 		q.onset = problem.Began.Add(-lateLead)
 	}
+	_, service := problem.Names.Service()
+	q.wasStopped = service == fault.ServiceStopped
 	q.Topics = nil
 	for _, topic := range declared.Topics {
 		q.Topics = append(q.Topics, strings.ReplaceAll(topic, "{subject}", strings.ToLower(problem.Subject)))

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/journal"
 )
 
@@ -55,14 +57,12 @@ func TestStoppedServiceHasNoReason(t *testing.T) {
 	complaint := func(ago time.Duration) journal.Entry {
 		return journal.Entry{Message: forbidden, Invocation: "a", Time: now.Add(-ago)}
 	}
-	q := question{state: stopped, now: now, began: now, onset: now.Add(-usualLead)}
-	for _, wasStopped := range []bool{true, false} {
-		log := excerpt{
-			records: recordsOf([]journal.Entry{complaint(5 * time.Second), complaint(15 * time.Second), complaint(25 * time.Second)}),
-			reports: map[string]report{"a": {wasStopped: wasStopped}},
-		}
-		if r, found := q.choose(log); found == wasStopped {
-			t.Errorf("stopped %v: got %q", wasStopped, r.text)
+	log := excerpt{records: recordsOf([]journal.Entry{complaint(5 * time.Second), complaint(15 * time.Second), complaint(25 * time.Second)})}
+	for state, want := range map[fault.ServiceState]bool{fault.ServiceStopped: false, fault.ServiceStarting: true} {
+		problem := health.Result{Form: fault.NotRunning, Began: now, Observed: now, Names: fault.Names{fault.ServiceStateBlank: string(state)}}
+		q := newQuestion(fault.KubeletKind, fault.Log{}, &problem, nil)
+		if r, found := q.choose(log); found != want {
+			t.Errorf("%s: got %q", state, r.text)
 		}
 	}
 }
