@@ -41,12 +41,9 @@ func (t *target) check(ctx context.Context, r *check.Report, host string) {
 		t.api.Close()
 		t.reconnectAt = r.Now().Add(time.Minute)
 	}
-	name := "API server " + host
-	if t.isProxy {
-		name = "the proxy for the API server at " + host
-	}
-	subject := r.About(host, name)
-	isReady := t.checkReadiness(ctx, r, subject, host)
+	answer, unreached := t.askReadiness(ctx)
+	subject := r.About(host, t.name(host, &answer))
+	isReady := t.judgeReadiness(r, subject, host, &answer, unreached)
 	if t.isLocal {
 		r.Serves(fault.APIServer, isReady)
 	}
@@ -59,29 +56,45 @@ func (t *target) check(ctx context.Context, r *check.Report, host string) {
 	}
 }
 
-// checkReadiness reports whether the API server is ready.
-func (t *target) checkReadiness(ctx context.Context, r *check.Report, subject *check.Subject, host string) bool {
-	unreached := func() []*backend { return nil }
-	if t.isProxy {
-		var stop func()
-		unreached, stop = tryBackends(ctx, t.files)
-		defer stop()
+// name says what has answered, or has not.
+func (t *target) name(host string, answer *probe.Answer) string {
+	switch {
+	case !t.isProxy:
+		return "API server " + host
+	case answer.Err == nil:
+		return "the API server behind the proxy at " + host
 	}
+	return "the proxy for the API server at " + host
+}
+
+// askReadiness also returns the servers behind a proxy, if that runs but none of them accepts a connection.
+func (t *target) askReadiness(ctx context.Context) (probe.Answer, []*backend) {
 	// The API server's check etcd-readiness is the same as its check etcd, and takes as long again.
-	answer := t.api.Request(ctx, "/readyz?verbose&exclude=etcd-readiness")
-	failed, err := kube.Health(&answer, "/readyz")
+	const path = "/readyz?verbose&exclude=etcd-readiness"
+	if !t.isProxy {
+		return t.api.Request(ctx, path), nil
+	}
+	unreached, stop := tryBackends(ctx, t.files)
+	defer stop()
+	answer := t.api.Request(ctx, path)
+	if answer.Err == nil || probe.FormOf(answer.Err) == fault.NotRunning {
+		return answer, nil
+	}
+	return answer, unreached()
+}
+
+// judgeReadiness reports whether the API server is ready.
+func (t *target) judgeReadiness(r *check.Report, subject *check.Subject, host string, answer *probe.Answer, unreached []*backend) bool {
+	failed, err := kube.Health(answer, "/readyz")
 	up.Bool(r, answer.Err == nil, host)
 	if !answer.CertificateExpiry.IsZero() { // the connection is new
 		t.certificateExpiry = answer.CertificateExpiry
 		t.certificateLifetime = answer.CertificateLifetime
 	}
-	if proxyRuns := probe.FormOf(answer.Err) != fault.NotRunning; answer.Err != nil && proxyRuns {
-		if backends := unreached(); len(backends) > 0 {
-			t.reportUnreached(r, subject, backends)
-			requests.Done(r, answer.Took, false, host, "readyz")
-			t.reconnectAt = time.Time{}
-			return false
-		}
+	if len(unreached) > 0 {
+		t.reportUnreached(r, subject, unreached)
+		requests.Done(r, answer.Took, false, host, "readyz")
+		return false
 	}
 	for _, name := range failed {
 		checkFailed.Set(r, 1, host, name)
@@ -94,7 +107,7 @@ func (t *target) checkReadiness(ctx context.Context, r *check.Report, subject *c
 	case len(failed) > 0:
 		subject.Critical("fails its own checks: /readyz, %s", strings.Join(failed, ", ")).Is(fault.FailsChecks)
 	}
-	return t.recordRequest(r, subject, host, "readyz", &answer, err) && len(failed) == 0
+	return t.recordRequest(r, subject, host, "readyz", answer, err) && len(failed) == 0
 }
 
 // isEtcdCheck reports whether a check of the API server asks etcd. Further clusters have names such as "etcd-override-0".
