@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 	"github.com/grapevine-mesh/grapevine/test/need"
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
@@ -21,7 +22,8 @@ import (
 func TestStepsFindTheirObject(t *testing.T) {
 	kubectl := need.Cluster(t, "kubectl")
 	server := real.NeedAPIServer(t, real.APIServerOptions{})
-	environment := []string{"KUBECONFIG=" + server.Kubeconfig, "HOME=" + t.TempDir(), "PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH")}
+	environment := []string{"KUBECONFIG=" + server.Kubeconfig, "HOME=" + t.TempDir(), "KUBE_EDITOR=sed -i s/wrong/right/",
+		"PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH")}
 	run := func(line string) string {
 		command := exec.CommandContext(t.Context(), "bash", "-c", line)
 		command.Env = environment
@@ -37,7 +39,9 @@ func TestStepsFindTheirObject(t *testing.T) {
 	follow := func(c *Cause, query, want string) {
 		steps, _ := For(c)
 		for _, s := range steps {
-			run(s.Command)
+			if s.Action != fault.Look || c.Changes == nil { // the pods whose logs it would read do not exist
+				run(s.Command)
+			}
 		}
 		if got := run("kubectl get " + query); got != want {
 			t.Errorf("%s: %q, want %q", query, got, want)
@@ -52,6 +56,13 @@ func TestStepsFindTheirObject(t *testing.T) {
 	names := fault.Names{fault.ConfigurationBlank: "mutatingwebhookconfiguration/policy", fault.WebhookBlank: "other.pods.example.com"}
 	follow(&Cause{Fault: fault.AdmissionKind, Names: names},
 		`mutatingwebhookconfiguration policy -o jsonpath='{.webhooks[*].failurePolicy}'`, "Ignore Ignore")
+
+	create("admin", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {Corefile: wrong}")
+	create("admin", "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: coredns}\nspec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, "+
+		"spec: {containers: [{name: c, image: i}], volumes: [{name: other, configMap: {name: other}}, {name: config, configMap: {name: settings}}]}}}")
+	node := nodesOf("kubeadm", "n1")
+	follow(faultOn(fault.DNSKind, "", node).withChange(change.ConfigMap, "default/coredns/config/Corefile", "edited", "", node).Cause,
+		"configmap/settings deployment/coredns -o jsonpath='{.items[0].data.Corefile} {.items[1].metadata.generation}'", "right 2")
 
 	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	if err != nil {
