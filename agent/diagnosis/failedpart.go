@@ -1,6 +1,11 @@
 package diagnosis
 
-import "github.com/grapevine-mesh/grapevine/internal/fault"
+import (
+	"path"
+
+	"github.com/grapevine-mesh/grapevine/internal/distro"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+)
 
 // findFailedRuntimes makes the container runtime the main part of a service such as k3s, if the runtime has exited with an
 // error of its own and the service fails. The service starts the runtime, and ends when that does.
@@ -8,8 +13,7 @@ func findFailedRuntimes(c *clusterState) {
 	failed := map[string]string{} // services, by node
 	for _, p := range c.problems {
 		service, state := p.Names.Service()
-		hasOwnError := p.Log != nil && p.Log.Fatal && p.Log.Source != service+".service"
-		if p.fault.Name == fault.CRI && state == fault.ServiceFails && hasOwnError {
+		if p.fault.Name == fault.CRI && state == fault.ServiceFails && c.hasOwnExit(p) {
 			failed[p.Node] = service
 			p.mainPart = ""
 		}
@@ -19,4 +23,14 @@ func findFailedRuntimes(c *clusterState) {
 			p.mainPart = fault.CRI
 		}
 	}
+}
+
+// hasOwnExit reports whether a runtime has exited with an error in its own log. The log of its service has those of all parts.
+func (c *clusterState) hasOwnExit(p *problem) bool {
+	n := c.listed[p.Node]
+	if n == nil || p.Log == nil || !p.Log.Fatal {
+		return false
+	}
+	own, isFile := n.Installation.Distro().Log(distro.Runtime).(distro.File)
+	return isFile && path.Base(own.Path) == path.Base(p.Log.Source)
 }
