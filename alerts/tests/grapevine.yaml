@@ -77,7 +77,7 @@ tests:
   - name: What people read
     interval: 1m
     input_series:
-      - series: 'grapevine_cause{cause="etcd-disk /var/lib/etcd", node="n1", status="critical", summary="etcd''s disk is slow or fails: /var/lib/etcd"}'
+      - series: 'grapevine_cause{cause="etcd-disk /var/lib/etcd", node="n1", status="critical", summary="The disk below etcd is slow or fails: /var/lib/etcd"}'
         values: 1x9
       - series: 'grapevine_cause{cluster="no-address", cause="apiserver", status="critical", summary="The API server is unhealthy"}'
         values: 1x9
@@ -88,9 +88,9 @@ tests:
       - eval_time: 5m
         alertname: GrapevineCause
         exp_alerts:
-          - exp_labels: {severity: critical, cause: etcd-disk /var/lib/etcd, node: n1, summary: 'etcd''s disk is slow or fails: /var/lib/etcd'}
+          - exp_labels: {severity: critical, cause: etcd-disk /var/lib/etcd, node: n1, summary: 'The disk below etcd is slow or fails: /var/lib/etcd'}
             exp_annotations:
-              summary: 'etcd''s disk is slow or fails: /var/lib/etcd on n1.'
+              summary: 'The disk below etcd is slow or fails: /var/lib/etcd on n1.'
               description: &description Run `grapevine status`, or `curl http://localhost:9797`, on any node. It shows what to do, and what else is wrong because of this.
               runbook_url: https://10.0.0.2:9797/runbooks/etcd-disk
           - exp_labels: {severity: critical, cluster: no-address, cause: apiserver, summary: The API server is unhealthy}
