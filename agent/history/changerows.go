@@ -77,9 +77,11 @@ func actions(changes []Event) (all []action) {
 	lastOfSubject := map[[2]string]int{} // by node and subject
 	for i := range changes {
 		e := &changes[i]
-		like, pause := likeness{e.Nodes[0], e.Thing, e.What}, filesPause
+		like := likeness{e.Nodes[0], e.Thing, e.What}
+		pause := filesPause
 		if e.Upgrade != "" {
-			like, pause = likeness{node: e.Nodes[0]}, upgradePause
+			like = likeness{node: e.Nodes[0]}
+			pause = upgradePause
 		}
 		isOfFile := e.What != "" && path.IsAbs(e.Subject)
 		mayJoin := e.Repeats == 0 && (e.Upgrade != "" || isOfFile)

@@ -141,7 +141,7 @@ func certificateSettings(all []*x509.Certificate) map[string]setting {
 		}
 		add("subject", c.Subject.String())
 		add("names", fmt.Sprint(sortedSet(names), c.URIs))
-		add("issuer", fmt.Sprint(c.Issuer, c.AuthorityKeyId))
+		add("issuer", fmt.Sprintf("%s %x", c.Issuer, c.AuthorityKeyId))
 		add("usage", fmt.Sprint(slices.Sorted(slices.Values(c.ExtKeyUsage)), c.IsCA))
 		add("key", string(key))
 	}

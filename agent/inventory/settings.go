@@ -105,7 +105,8 @@ func (p parsed) addLines(file, lines string) {
 	}
 	p.addFlags(nodefiles.FlagsInText(lines))
 	for _, match := range assignment.FindAllStringSubmatch(lines, -1) {
-		name, value := match[1], strings.Trim(match[2], `"' `)
+		name := match[1]
+		value := strings.Trim(match[2], `"' `)
 		values := p[name]
 		if value != "" && !strings.Contains(value, "--") { // flags are settings of their own
 			values = append(values, value)

@@ -146,7 +146,8 @@ func hasWord(text, word string) bool {
 		if i == 0 || i == len(text) {
 			return true
 		}
-		before, after := rune(text[i-1]), rune(text[i])
+		before := rune(text[i-1])
+		after := rune(text[i])
 		beginsPart := unicode.IsLower(before) && unicode.IsUpper(after)
 		return !unicode.IsLetter(before) || !unicode.IsLetter(after) || beginsPart
 	}
