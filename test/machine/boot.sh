@@ -31,4 +31,4 @@ mount --bind "$2/sysctl/boot_id" proc/sys/kernel/random/boot_id
 pivot_root . old
 umount -l /old
 mount --make-rshared / # kubelets need it for volumes that containers mount
-container=grapevine exec /lib/systemd/systemd --unit=multi-user.target --log-target=console --show-status=no </dev/null' boot "$1" "$2"
+container=grapevine exec /lib/systemd/systemd --unit=multi-user.target --log-target=journal --show-status=no </dev/null' boot "$1" "$2"
