@@ -115,14 +115,14 @@ test-programs:
 
 # It renews the rows of docs/faults.md. OUT gets a directory of recordings for each fault: go run ./agent/diagnosis/evaluate bin/faults/*
 .PHONY: test-faults
-test-faults: kubeadm-programs k3s-programs $(BIN)/prometheus $(BIN)/chronyd ## Inject faults into a cluster of kubeadm and type the advice, two hours (ONLY=disk OUT=dir HEALTHY=30m ROUTINE=30m)
+test-faults: kubeadm-programs $(BIN)/prometheus $(BIN)/chronyd ## Inject faults into a cluster of kubeadm and type the advice, two hours (ONLY=disk OUT=dir HEALTHY=30m ROUTINE=30m)
 	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -overlay test/faults/testdata/overlay.json -o $(BIN)/grapevine-skew ./cmd/grapevine
 	GRAPEVINE_TEST=faults $(GO) test -count=1 -v -timeout 5h -run '^TestFaults$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m) -routine=$(or $(ROUTINE),1m)
 
 # It renews the second table of docs/faults.md. With INTERACTIVE=1 the cluster stays, and you type which faults to inject.
 .PHONY: test-reasons
-test-reasons: kubeadm-programs $(BIN)/prometheus $(BIN)/flanneld $(BIN)/flannel-install-conf ## Inject faults into a cluster with flannel and nftables and look for their reasons, half an hour (ONLY=dns OUT=dir INTERACTIVE=1)
+test-reasons: kubeadm-programs $(BIN)/prometheus $(BIN)/flanneld $(BIN)/flannel-install-conf ## Inject faults into a cluster with flannel and nftables and look for their reasons, an hour (ONLY=dns OUT=dir INTERACTIVE=1)
 	GRAPEVINE_TEST=reasons $(GO) test -count=1 -v -timeout 5h -run '^TestReasons$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m) -routine=$(or $(ROUTINE),1m) $(if $(INTERACTIVE),-commands=/dev/tty)
 
@@ -150,12 +150,8 @@ test-release: build $(BIN)/nfpm $(BIN)/cyclonedx-gomod $(BIN)/etcd $(BIN)/etcdct
 	GRAPEVINE_TEST=release $(GO) test -count=1 -v -timeout 1h -run '^TestRelease$$/($(ONLY))' ./test/kubeadm
 
 .PHONY: test-k3s
-test-k3s: k3s-programs ## Run clusters that simulate k3s (ONLY=healthy HEALTHY=30m)
-	GRAPEVINE_TEST=k3s $(GO) test -count=1 -v -timeout 2h -run '^TestK3s$$/($(ONLY))' ./test/k3s -args -healthy=$(or $(HEALTHY),1m)
-
-.PHONY: k3s-programs
-k3s-programs: build $(BIN)/etcd $(BIN)/kine $(BIN)/crictl $(BIN)/coredns $(addprefix $(BIN)/,$(kube)) packages
-	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -o $(BIN)/k3s ./test/k3s/k3s
+test-k3s: build $(BIN)/k3s $(BIN)/k3s-files.tar $(BIN)/coredns packages ## Inject faults into clusters of the real k3s, which takes long to build (ONLY=sqlite/healthy HEALTHY=30m RECORD=1)
+	GRAPEVINE_TEST=k3s $(GO) test -count=1 -v -timeout 2h -run '^TestK3s$$/$(ONLY)' ./test/k3s -args -healthy=$(or $(HEALTHY),1m) $(if $(RECORD),-record)
 
 .PHONY: simulate
 simulate: ## Run whole clusters in virtual time: small ones with random faults, and a large one (SEED=N NODES=300)

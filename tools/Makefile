@@ -27,10 +27,6 @@ $(BIN)/coredns: tools/coredns/main.go tools/coredns/go.sum
 	cd tools/coredns && $(build_server) -ldflags '-s -w' -o $@ .
 	@touch $@
 
-$(BIN)/kine: tools/kine/go.sum
-	cd tools/kine && $(build_server) -ldflags '-s -w' -o $@ github.com/k3s-io/kine
-	@touch $@
-
 # It takes a quarter of an hour to build, so `make tools` leaves it out. Without inlining and DWARF the compiler is faster.
 # SQLite needs a C compiler. k3s refuses to start unless UpstreamGolang is the Go that built it.
 k3s_pkg     := github.com/k3s-io/k3s
@@ -42,6 +38,13 @@ $(BIN)/k3s: tools/k3s/go.sum | cc
 	cd tools/k3s && CGO_ENABLED=1 $(GO) build -tags '$(k3s_tags)' -gcflags 'all=-l -dwarf=false' \
 	  -ldflags "-s -w $(k3s_ldflags)" -o $@.new $(k3s_pkg)/cmd/server
 	@mv $@.new $@
+
+# What a release of k3s brings and this build lacks, as files below /usr: the manifests of its module, ipset, and the CNI program of flannel.
+$(BIN)/k3s-files.tar: tools/k3s/go.sum test/kubeadm/flannel-cni.sh
+	mkdir -p $(BIN) && dir=$$(mktemp -d) && cd tools/k3s && $(GO) mod download $(k3s_pkg) && \
+	  install -D -m 644 -t $$dir/usr/share/k3s/manifests "$$($(GO) list -m -f '{{.Dir}}' $(k3s_pkg))"/manifests/{ccm,coredns,rolebindings}.yaml && \
+	  cd $$dir && install $(CURDIR)/test/kubeadm/flannel-cni.sh usr/share/k3s/flannel && $(call download,ipset libipset13) && \
+	  for package in *.deb; do dpkg-deb --extract $$package .; done && tar -cf $@ -C usr . && rm -r $$dir
 
 # Two backends become empty packages: one needs a C compiler, and the other the SDK of a cloud. Its go.mod has the version, too.
 $(BIN)/flanneld: tools/flannel/go.sum

@@ -1,16 +1,18 @@
-// Package k3s runs clusters as k3s makes them, on machines of test/machine: with the services, files, ports, flags and
-// certificates of k3s. The real Kubernetes, containerd, kine and etcd run there, started by the program in test/k3s/k3s.
+// Package k3s runs clusters of the real k3s on machines of test/machine, as its installer sets them up.
 //
-// What k3s has and these clusters do not: its cloud controller, the network policies, and the pods besides CoreDNS.
+// What a released k3s has and these clusters do not: its launcher and its own copies of runc, the shim, the CNI plugins and
+// iptables, which come from Debian here, and the pods besides CoreDNS.
 package k3s
 
 import (
 	"context"
-	_ "embed"
+	"embed"
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/test/machine"
@@ -18,16 +20,16 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
-const (
-	defaultDataDir = "/var/lib/rancher/k3s"
-	imagesDir      = "share/k3s-images" // in /usr of the machines
-)
+// imagesDir is in /usr of the machines.
+const imagesDir = "share/k3s/images"
 
 var (
+	//go:embed files
+	files embed.FS
 	//go:embed k3s.service
 	unit string
-	//go:embed workload.yaml
-	workload string
+	//go:embed install.sh
+	installScript string
 )
 
 // Node is a machine with k3s.
@@ -36,97 +38,95 @@ type Node struct {
 	Service string // k3s or k3s-agent
 }
 
-// Cluster has one server, and perhaps workers.
+// Cluster has the nodes server-1, server-2 and so on, and then agent-1 and so on.
 type Cluster struct {
-	Nodes []*Node // the server is the first
+	Nodes []*Node
 
 	options Options
-	token   string
+	site    *machine.Site
 }
 
-// Machines returns those of all nodes; the server is the first.
-func (c *Cluster) Machines() []*machine.Machine {
-	var machines []*machine.Machine
-	for _, n := range c.Nodes {
-		machines = append(machines, n.Machine)
+// Options say how many nodes a cluster has. One server uses SQLite, and several use etcd.
+type Options struct{ Servers, Agents int }
+
+// Machines returns those of all nodes.
+func (c *Cluster) Machines() []*machine.Machine { return c.site.Machines }
+
+// Node returns the node with a name, or nil.
+func (c *Cluster) Node(name string) *Node {
+	if i := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.Name == name }); i >= 0 {
+		return c.Nodes[i]
 	}
-	return machines
+	return nil
 }
 
-// Options say how the server of a cluster is configured.
-type Options struct {
-	Workers int
-	Etcd    bool   // otherwise it uses SQLite
-	DataDir string // empty: the default of k3s
-}
-
-// Site has clusters that do not know each other.
-type Site struct {
-	Clusters []*Cluster
-	machines *machine.Site
-}
-
-// Start returns when the nodes of all clusters are ready.
-func Start(ctx context.Context, clusters ...Options) (*Site, error) {
+// Start returns when all nodes are ready.
+func Start(ctx context.Context, o Options) (*Cluster, error) {
 	var names []string
-	for i, o := range clusters {
+	for i := range o.Servers {
 		names = append(names, fmt.Sprintf("server-%d", i+1))
-		for worker := range o.Workers {
-			names = append(names, fmt.Sprintf("worker-%d-%d", i+1, worker+1))
-		}
 	}
-	machines, err := machine.StartSite(ctx, names...)
+	for i := range o.Agents {
+		names = append(names, fmt.Sprintf("agent-%d", i+1))
+	}
+	site, err := machine.StartSite(ctx, names...)
 	if err != nil {
 		return nil, err
 	}
-	s := &Site{machines: machines}
-	rest := machines.Machines
-	for i, o := range clusters {
-		c := &Cluster{options: o, token: fmt.Sprintf("secret-%d", i+1)}
-		for _, m := range rest[:1+o.Workers] {
-			c.Nodes = append(c.Nodes, &Node{Machine: m, Service: "k3s-agent"})
+	c := &Cluster{options: o, site: site}
+	for i, m := range site.Machines {
+		n := &Node{Machine: m, Service: "k3s-agent"}
+		if i < o.Servers {
+			n.Service = "k3s"
 		}
-		c.Nodes[0].Service = "k3s"
-		s.Clusters = append(s.Clusters, c)
-		rest = rest[1+o.Workers:]
+		c.Nodes = append(c.Nodes, n)
 	}
-	if err := s.start(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("starting k3s: %w", err), s.Stop())
+	if err := c.start(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("starting k3s: %w", err), c.Stop())
 	}
-	return s, nil
+	return c, nil
 }
 
-// Stop ends all clusters and removes their files.
-func (s *Site) Stop() error { return s.machines.Stop() }
+// Stop ends the cluster and removes its files.
+func (c *Cluster) Stop() error { return c.site.Stop() }
 
-func (s *Site) start(ctx context.Context) error {
-	err := errors.Join(
-		s.machines.Install("local/bin", "k3s", "grapevine"),
-		s.machines.Install("libexec/k3s", "kube", "kine", "etcd", "crictl"),
-		s.writeImages(ctx),
-	)
+func (c *Cluster) start(ctx context.Context) error {
+	err := errors.Join(c.site.Install("libexec", "k3s"), c.site.Install("local/bin", "grapevine"), c.unpackFiles(ctx), c.writeImages(ctx))
 	if err != nil {
 		return err
 	}
-	for _, link := range []string{"kubectl", "crictl"} { // as the installer of k3s creates them
-		if err := os.Symlink("k3s", filepath.Join(s.machines.Programs, "local/bin", link)); err != nil {
-			return err
-		}
-	}
-	if err := s.machines.Boot(ctx, machine.System{Ready: "systemctl list-units"}); err != nil {
+	err = c.site.Boot(ctx, machine.System{Files: files, Words: strings.NewReplacer(), Ready: "systemctl list-units"})
+	if err != nil {
 		return err
 	}
-	for _, c := range s.Clusters {
-		if err := c.install(ctx); err != nil {
+	for _, n := range c.Nodes { // servers join one after the other
+		if err := c.install(ctx, n); err != nil {
 			return err
 		}
+	}
+	_, err = c.Nodes[0].Type(ctx, fmt.Sprintf(`until [ $(kubectl get nodes --output=name | wc -l) = %d ]; do sleep 1; done
+		kubectl wait nodes --all --for=condition=Ready --timeout=4m &&
+		kubectl -n kube-system rollout status deployment/coredns --timeout=4m &&
+		kubectl rollout status daemonset/workload --timeout=4m`, len(c.Nodes)))
+	return err
+}
+
+// unpackFiles adds the manifests of k3s, ipset and the CNI program of flannel to /usr of the machines.
+func (c *Cluster) unpackFiles(ctx context.Context) error {
+	repository, err := need.Root()
+	if err != nil {
+		return err
+	}
+	tar := exec.CommandContext(ctx, "tar", "--extract", "--file="+filepath.Join(repository, "bin/k3s-files.tar"), "--directory="+c.site.Programs)
+	if output, err := tar.CombinedOutput(); err != nil {
+		return fmt.Errorf("unpacking the files of k3s: %w: %s", err, output)
 	}
 	return nil
 }
 
 // writeImages writes the images that the nodes need, since they reach no registry.
-func (s *Site) writeImages(ctx context.Context) error {
-	dir := filepath.Join(s.machines.Programs, imagesDir)
+func (c *Cluster) writeImages(ctx context.Context) error {
+	dir := filepath.Join(c.site.Programs, imagesDir)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -145,48 +145,31 @@ func (s *Site) writeImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = real.WriteImage(coredns, dir, "docker.io/rancher/mirrored-coredns-coredns:1.13.1")
+	_, err = real.WriteImage(coredns, dir, "docker.io/rancher/mirrored-coredns-coredns:1.14.1")
 	return err
 }
 
-// install does what the installer of k3s does, with the images of an installation without internet access.
-func (c *Cluster) install(ctx context.Context) error {
-	server := c.Nodes[0]
-	dataDir := defaultDataDir
-	if c.options.DataDir != "" {
-		dataDir = c.options.DataDir
+// install does what the installer of k3s does, and returns when systemd says that the service runs.
+func (c *Cluster) install(ctx context.Context, n *Node) error {
+	config := "token: only-for-this-test\n"
+	switch first := c.Nodes[0]; {
+	case n != first:
+		config += "server: https://" + first.Address + ":6443\n"
+	case c.options.Servers > 1:
+		config += "cluster-init: true\n"
 	}
-	config := fmt.Sprintf("cluster-init: %v\ndata-dir: %s\n", c.options.Etcd, dataDir)
+	command := "agent"
+	if n.Service == "k3s" {
+		command = "server"
+	}
+	words := strings.NewReplacer("SERVICE", n.Service, "COMMAND", command)
 	err := errors.Join(
-		server.WriteFile("/etc/rancher/k3s/config.yaml", config),
-		server.WriteFile(dataDir+"/server/manifests/workload.yaml", workload),
-		server.installService(ctx, dataDir, "notify", "server", "K3S_TOKEN="+c.token+"\n"),
+		n.WriteFile("/etc/rancher/k3s/config.yaml", config),
+		n.WriteFile("/etc/systemd/system/"+n.Service+".service", words.Replace(unit)),
 	)
 	if err != nil {
 		return err
 	}
-	for _, worker := range c.Nodes[1:] {
-		variables := "K3S_TOKEN=" + c.token + "\nK3S_URL=https://" + server.Address + ":6443\n"
-		if err := worker.installService(ctx, defaultDataDir, "exec", "agent", variables); err != nil {
-			return err
-		}
-	}
-	_, err = server.Type(ctx, fmt.Sprintf(`until [ $(k3s kubectl get nodes --output=name | wc -l) = %d ]; do sleep 0.5; done
-		k3s kubectl wait nodes --all --for=condition=Ready --timeout=5m &&
-		k3s kubectl -n kube-system rollout status deployment/coredns --timeout=5m &&
-		k3s kubectl rollout status daemonset/workload --timeout=5m`, len(c.Nodes)))
-	return err
-}
-
-// installService starts k3s as a service, and returns when systemd says that it runs.
-func (n *Node) installService(ctx context.Context, dataDir, kind, command, variables string) error {
-	words := strings.NewReplacer("TYPE", kind, "SERVICE", n.Service, "COMMAND", command)
-	file := "/etc/systemd/system/" + n.Service + ".service"
-	err := errors.Join(n.WriteFile(file, words.Replace(unit)), n.WriteFile(file+".env", variables))
-	if err != nil {
-		return err
-	}
-	_, err = n.Type(ctx, fmt.Sprintf(`mkdir -p %[1]s/agent/images && cp /usr/%[2]s/*.tar %[1]s/agent/images &&
-		systemctl enable --now %[3]s || { journalctl --no-pager -u %[3]s -n 30; false; }`, dataDir, imagesDir, n.Service))
+	_, err = n.Type(ctx, words.Replace(installScript))
 	return err
 }
