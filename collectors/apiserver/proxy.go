@@ -101,7 +101,8 @@ func (t *target) reportUnreached(r *check.Report, subject *check.Subject, backen
 			obstacle = t.inspector.Outbound(netpath.Flow{Remote: server.Addr(), Protocol: netpath.TCP, Port: server.Port()})
 		}
 	}
-	form, why := fault.Unreached, backends[0].answer.Why()
+	form := fault.Unreached
+	why := backends[0].answer.Why()
 	if obstacle != nil {
 		why = obstacle.Text
 		if obstacle.Form == fault.Firewall {
@@ -134,7 +135,8 @@ func (c *checker) findBlockedNodes(r *check.Report) {
 	for _, node := range nodes[:min(len(nodes), maxBlockedNodes)] {
 		for _, fact := range complaints[node] {
 			if obstacle := c.inspectInbound(fact); obstacle != nil && (rule == "" || rule == obstacle.Text) {
-				host, rule = fact.Subject, obstacle.Text
+				host = fact.Subject
+				rule = obstacle.Text
 				blocked = append(blocked, node)
 			}
 		}
