@@ -22,7 +22,6 @@ if [ COMMAND = server ]; then
 		s/%{CLUSTER_DNS_LIST}%/[10.43.0.10]/; s/%{CLUSTER_DNS_IPFAMILYPOLICY}%/SingleStack/' $data/server/manifests/coredns.yaml
 fi
 
-systemctl log-target journal # as on a real machine
 systemctl enable SERVICE
 if ! timeout 280 systemctl start SERVICE; then
 	journalctl --no-pager -u SERVICE -n 30
