@@ -64,7 +64,8 @@ var ofSubject = regexp.MustCompile(`\{(subject|host|namespace|name)\}`)
 func For(c *Cause) (steps []Step, avoid string) {
 	w := writer{cause: c}
 	w.followEvidence()
-	if c.isIn(fault.NoQuorum) {
+	// Servers that were only stopped are not gone for good.
+	if _, state := c.Names.Service(); c.isIn(fault.NoQuorum) && state != fault.ServiceStopped {
 		w.writeAll(lastResorts[c.Node.Installer])
 	}
 	avoid = c.Fault.Avoid

@@ -109,7 +109,7 @@ func (w *writer) writeLogs(restarted distro.Program) {
 func (c *Cause) readLog(log *fault.Log) (step fault.Step, isKnown bool) {
 	switch {
 	case log.Program != "":
-		step = fault.Step{On: fault.FaultyNode, Text: "Read the log of " + c.nameOf(log.Program), Command: "{" + string(distro.ShowLog.Of(log.Program)) + "}"}
+		step = fault.Step{On: fault.FaultyNode, Text: "Read the log of " + c.ownerOfLog(log.Program), Command: "{" + string(distro.ShowLog.Of(log.Program)) + "}"}
 		if log.Program.IsControlPlane() && log.Program != distro.Etcd {
 			step.On = fault.Server
 		}

@@ -214,7 +214,13 @@ func TestStepsFollowTheEvidence(t *testing.T) {
 			$ journalctl --no-pager -u k3s-agent -n 50
 			fix: On n1: Fix what the log names, and restart k3s-agent. Pods keep running.
 			$ systemctl --no-block restart k3s-agent`},
-		{"all servers of k3s are stopped", faultOn(fault.APIServerKind, fault.NotRunning, servers).whoseService("k3s", fault.ServiceStopped), `
+		{"the runtime of k3s has a log of its own", faultOn(fault.CRIKind, fault.NotRunning, agent).withError(agent).
+			withChange(change.RuntimeFile, "/config.toml.tmpl", "edited", "", agent), `
+			undo: On n1: Undo the change of /config.toml.tmpl, and restart k3s-agent. Pods keep running.
+			$ systemctl --no-block restart k3s-agent
+			look: On n1: If the problem lasts, read the log of containerd.
+			$ tail -n 30 /var/lib/rancher/k3s/agent/containerd/containerd.log`},
+		{"all servers of k3s are stopped", faultOn(fault.APIServerKind, fault.NotRunning, servers).whoseService("k3s", fault.ServiceStopped).in(fault.NoQuorum), `
 			start: On cp1, cp2 and cp3, together: Start k3s. Pods keep running. The whole control plane of this node restarts.
 			$ systemctl --no-block restart k3s
 			look: On cp1, cp2 and cp3: If k3s stops again, read its log.

@@ -152,13 +152,25 @@ func (c *Cause) readerOf(thing change.Key) (reader distro.Program) {
 
 // nameOf returns what a restart of a program restarts on c.Node.
 func (c *Cause) nameOf(program distro.Program) string {
-	installation := c.installationOf(&c.Node)
-	switch {
-	case installation.RestartsService(program):
+	if c.installationOf(&c.Node).RestartsService(program) {
 		return "{service}"
-	case program == distro.Runtime:
+	}
+	return ownName(program)
+}
+
+// ownerOfLog is like nameOf, but a part of a service may have a log file of its own.
+func (c *Cause) ownerOfLog(program distro.Program) string {
+	if _, hasOwnFile := c.installationOf(&c.Node).Log(program).(distro.File); hasOwnFile {
+		return ownName(program)
+	}
+	return c.nameOf(program)
+}
+
+func ownName(program distro.Program) string {
+	switch program {
+	case distro.Runtime:
 		return "{runtime}"
-	case program == distro.Kubelet:
+	case distro.Kubelet:
 		return "the kubelet"
 	}
 	return string(program)
