@@ -107,9 +107,15 @@ test-cluster: build $(servers) $(BIN)/ufw.tar packages $(if $(RACE),cc) ## Run a
 # diagnosis and mask have one goroutine, and in the simulations of mesh it crashes: https://github.com/golang/go/issues/78156.
 without_race := grapevine\/(agent\/advice|agent\/diagnosis|internal\/base\/mask|alerts|dashboards|mesh$$|test)
 
+# The tests of package agent run a dozen agents in one process. With the race detector they miss their timeouts while
+# other tests start kubelets, so they come last.
+tested_last := $(if $(RACE),grapevine\/agent$$,^$$)
+test_listed := CGO_ENABLED=$(if $(RACE),1,0) xargs -r $(go_test) -p 3 $(if $(RACE),-race) $(TESTFLAGS)
+
 .PHONY: test-agent test-programs
 test-agent:
-	$(GO) list $(PKG) | sed -E '/$(without_race)/d' | CGO_ENABLED=$(if $(RACE),1,0) xargs -r $(go_test) -p 3 $(if $(RACE),-race) $(TESTFLAGS)
+	$(GO) list $(PKG) | sed -E '/$(without_race)|$(tested_last)/d' | $(test_listed)
+	$(GO) list $(PKG) | sed -En '/$(tested_last)/p' | $(test_listed)
 test-programs:
 	$(GO) list $(PKG) | sed -En '/$(without_race)/p' | CGO_ENABLED=0 xargs -r $(go_test) -p $(if $(GRAPEVINE_TEST),2,3) $(TESTFLAGS)
 
