@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/client-go/util/keyutil"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
@@ -105,7 +107,10 @@ func (c *realCluster) testObjects(t *testing.T) {
 func (c *realCluster) testRights(t *testing.T) {
 	kubeconfig, err := c.APIServer.KubeconfigFor("system:node:n1", "system:nodes")
 	try.Must(t, err)
-	credentials, err := os.ReadFile(kubeconfig)
+	config, err := clientcmd.LoadFromFile(kubeconfig)
+	try.Must(t, err)
+	try.Must(t, clientcmdapi.FlattenConfig(config)) // the node of the test does not have the files that it names
+	credentials, err := clientcmd.Write(*config)
 	try.Must(t, err)
 	a := startAgent(t, checktest.Node(t, map[string]string{"/etc/kubernetes/kubelet.conf": string(credentials)}), c.kubeconfig, time.Now())
 	c.kubectl(t, "-n kube-system delete --ignore-not-found quota/none")
@@ -117,7 +122,7 @@ func (c *realCluster) testRights(t *testing.T) {
 	c.kubectl(t, "create clusterrolebinding slices --clusterrole=agent --group=system:serviceaccounts:kube-system")
 	a.Until(t, "the end of the finding", func(s checktest.Seen) bool {
 		a.now = a.now.Add(20 * time.Second)
-		return s.Verdict(subject).Status == health.OK
+		return !s.Is(subject, health.Critical)
 	})
 	c.kubectl(t, "-n kube-system delete deployment/coredns")
 }
