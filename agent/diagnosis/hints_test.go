@@ -65,6 +65,7 @@ func TestChangeHints(t *testing.T) {
 	unit := health.Result{Check: "system", Form: fault.FailedService, Breaks: []fault.Name{fault.Kubelet}}
 	pod := health.Result{Check: "pods", Subject: "kube-system/kube-scheduler-n00", Form: fault.NeverRan}
 	tokens := health.Result{Check: "apiserver", Fault: fault.Tokens}
+	shipper := health.Result{Check: "pods", Subject: "kube-system/shipper-x7k2p", Form: fault.Crashes}
 	dns := health.Result{Check: "dns"}
 	const config = "kubelet-file /config.yaml"
 	for _, c := range []struct {
@@ -89,6 +90,8 @@ func TestChangeHints(t *testing.T) {
 		{"other component", kubelet, 1, "manifest /kube-scheduler.yaml", 0, 0, false},
 		{"one node has the change, and only it fails", dns, 1, "sysctl net.ipv4.ip_forward", 0, 0, true},
 		{"one node has the change, and all fail", dns, 3, "sysctl net.ipv4.ip_forward", 0, 0, false},
+		{"one node has rebooted, and a pod crashes on all", shipper, 3, "boot machine", 0, 0, false},
+		{"one node has the new image, and a pod crashes on all", shipper, 3, "image shipper", 0, 0, true},
 		{"one node has the server, and all fail", dns, 3, "configmap kube-system/coredns/config/Corefile", 0, 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {

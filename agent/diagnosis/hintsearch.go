@@ -183,10 +183,11 @@ func (h *hintSearch) bestOf(all []ChangeHint) (hints []ChangeHint) {
 			hints = append(hints, c)
 		}
 	}
-	// If many nodes miss the same service, what only some of them have changed for themselves is not the reason.
+	// If the same service or program fails on many nodes, what only some of them have changed around it is not the reason.
+	isOneThing := h.first.fault.Shared || h.first.fault.OfPrograms
 	hints = slices.DeleteFunc(hints, func(c ChangeHint) bool {
-		isOfService := c.AffectsCluster() || c.Concerns(h.programs)
-		return h.first.fault.Shared && !isOfService && len(c.Nodes) < len(h.began)
+		isOfThing := c.AffectsCluster() || c.Concerns(h.programs) || h.isSubject(c.Key)
+		return isOneThing && !isOfThing && len(c.Nodes) < len(h.began)
 	})
 	hints = hints[:min(len(hints), maxChangeHints)]
 	for i := range hints {
