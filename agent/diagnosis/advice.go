@@ -60,7 +60,8 @@ func (c *clusterState) addEtcdFacts(about *advice.Cause, g *Group) {
 		about.Names[fault.MemberNodeBlank] = text.List(lost, 3)
 	}
 	isAboutLostMembers := len(lost) > 0 || first.fault.Name == fault.Split
-	if first.isQuorum || (isAboutLostMembers && etcd.needsLostNodes()) {
+	tookQuorumAway := isAboutLostMembers && etcd.needsLostNodes()
+	if first.isQuorum || tookQuorumAway {
 		about.Situations = append(about.Situations, fault.NoQuorum)
 	}
 

@@ -134,7 +134,11 @@ func (c *checker) findBlockedNodes(r *check.Report) {
 	var host, rule string
 	for _, node := range nodes[:min(len(nodes), maxBlockedNodes)] {
 		for _, fact := range complaints[node] {
-			if obstacle := c.inspectInbound(fact); obstacle != nil && (rule == "" || rule == obstacle.Text) {
+			obstacle := c.inspectInbound(fact)
+			if obstacle == nil {
+				continue
+			}
+			if rule == "" || rule == obstacle.Text {
 				host = fact.Subject
 				rule = obstacle.Text
 				blocked = append(blocked, node)

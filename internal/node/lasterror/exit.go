@@ -60,7 +60,8 @@ func (q *question) hasEnded(r *run, isLastRun bool) bool {
 	case r.wasKilled:
 		return false
 	case !r.ended.IsZero():
-		return r.ended.Sub(r.last()) < detectionDelay && (q.isDown() || !isLastRun)
+		isOver := q.isDown() || !isLastRun
+		return isOver && r.ended.Sub(r.last()) < detectionDelay
 	case isLastRun && !q.isDown():
 		return false
 	case r.records[len(r.records)-1].isPlain:
