@@ -92,7 +92,7 @@ func countCluster(members, lost []reportedMember) Etcd {
 	return e
 }
 
-// describeSides says how many members of etcd are on each side of a partition. Nobody knows whether those on the other side run.
+// describeSides says how many members of etcd are on each side of a partition. It is unknown whether those on the other side run.
 func (e *Etcd) describeSides(otherSide []string) (here, there string) {
 	if e == nil {
 		return "", ""

@@ -150,7 +150,10 @@ func replaceWord(line, word, replacement string) string {
 }
 
 func isAlphanumericAt(line string, i int) bool {
-	return i >= 0 && i < len(line) && (unicode.IsLetter(rune(line[i])) || unicode.IsDigit(rune(line[i])))
+	if i < 0 || i >= len(line) {
+		return false
+	}
+	return unicode.IsLetter(rune(line[i])) || unicode.IsDigit(rune(line[i]))
 }
 
 // varying matches what differs between two occurrences of one error.

@@ -84,7 +84,8 @@ func actions(changes []Event) (all []action) {
 			pause = upgradePause
 		}
 		isOfFile := e.What != "" && path.IsAbs(e.Subject)
-		mayJoin := e.Repeats == 0 && (e.Upgrade != "" || isOfFile)
+		isPartOfAction := e.Upgrade != "" || isOfFile
+		mayJoin := e.Repeats == 0 && isPartOfAction
 		at, isKnown := latest[like]
 		subject := [2]string{e.Nodes[0], e.Subject}
 		earlier, hasChanged := lastOfSubject[subject]

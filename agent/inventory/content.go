@@ -99,7 +99,8 @@ func withoutComments(name, content string) string {
 			line = cutComment(line)
 		}
 		line = strings.TrimSpace(line)
-		isComment := strings.HasPrefix(line, "#") || (!hasTrailingComments && strings.HasPrefix(line, ";"))
+		isSemicolonComment := !hasTrailingComments && strings.HasPrefix(line, ";")
+		isComment := strings.HasPrefix(line, "#") || isSemicolonComment
 		if line != "" && !isComment {
 			kept.WriteString(line + "\n")
 		}

@@ -198,7 +198,7 @@ func isInDataDir(files nodefiles.Files, name string) bool {
 	return slices.ContainsFunc(files.Layouts(), func(l distro.Layout) bool { return l.DataDir != "" && nodefiles.IsInside(name, l.DataDir) })
 }
 
-// stamp tells whether a file has been written, without opening it.
+// stamp returns a value that changes when a file is written. It does not open the file.
 type stamp struct {
 	ID   string
 	Time time.Time

@@ -43,7 +43,7 @@ var poolTaints = []string{
 	corev1.LabelArchStable, "nvidia.com/gpu", "kubernetes.azure.com/scalesetpriority", "cloud.google.com/gke-spot",
 }
 
-// formOfTaint tells whether a program has to remove a taint, nodes are meant to keep it, or somebody has left it.
+// formOfTaint returns the form for a taint: one that a program has to remove, one that nodes keep by design, or a leftover.
 func (o *objects) formOfTaint(taint corev1.Taint) fault.Form {
 	runsWithIt := func(w workload) bool {
 		isApplication := !slices.Contains(o.namespaces, w.namespace)

@@ -135,7 +135,7 @@ func (c *checker) readDisks() map[string]disk {
 	if err != nil {
 		return nil
 	}
-	devices, _ := kernel.ProcDiskstats() // without them, nobody is named
+	devices, _ := kernel.ProcDiskstats() // without them, no user is named
 	disks := map[string]disk{}
 	for _, d := range devices {
 		below, err := os.ReadDir(filepath.Join(c.env.Files.Sys, "block", d.DeviceName, "slaves")) // a partition has no such directory

@@ -203,7 +203,8 @@ func findBeforeSummary(log records, habits habits) (record, bool) {
 		}
 		isJustBefore := ordinary <= maxLinesAfter
 		isLastWarning := r.level == warning && ordinary <= 1 && summary.time.Sub(r.time) < goodbyeTime
-		complains := (r.isError() || isLastWarning) && !r.isTolerated() && !r.isAboutPod() && !habits.has(&r)
+		isSevere := r.isError() || isLastWarning
+		complains := isSevere && !r.isTolerated() && !r.isAboutPod() && !habits.has(&r)
 		if complains && (isJustBefore || log[:i].hasLike(&r)) {
 			return r, true
 		}

@@ -47,8 +47,11 @@ func (r *record) pattern() string { return variable.ReplaceAllString(r.text, "")
 
 // isError reports whether a record complains of something other than a shutdown.
 func (r *record) isError() bool {
-	warnsOfError := r.level == warning && (r.hasError || complaint.MatchString(r.text))
-	return (r.level == failure || warnsOfError) && !r.isOfShutdown()
+	complains := r.level == failure
+	if r.level == warning {
+		complains = r.hasError || complaint.MatchString(r.text)
+	}
+	return complains && !r.isOfShutdown()
 }
 
 func (r *record) isOfShutdown() bool      { return shutdownError.MatchString(r.text) }
