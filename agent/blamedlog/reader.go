@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
+	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -170,15 +170,8 @@ func (r *Reader) searchesFor(problem *health.Result, self *clusterview.Node) (se
 
 // isNameOf reports whether a name or address, with a port or without, is that of a node.
 func isNameOf(n *clusterview.Node, where string) bool {
-	names := []string{n.Name, n.KubernetesName(), hostOf(n.Member.Gossip), hostOf(n.Member.Transport)}
-	return where != "" && slices.Contains(names, hostOf(where))
-}
-
-func hostOf(address string) string {
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		return host
-	}
-	return address
+	names := []string{n.Name, n.KubernetesName(), hostaddr.Host(n.Member.Gossip), hostaddr.Host(n.Member.Transport)}
+	return where != "" && slices.Contains(names, hostaddr.Host(where))
 }
 
 // isSystemPod takes NAMESPACE/NAME. No other node can make this one read the log of an application, or another file.
