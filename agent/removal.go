@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/grapevine-mesh/grapevine/internal/kube"
+	"github.com/grapevine-mesh/grapevine/internal/node/services"
 )
 
 // isRemoved is called when the agent stops. It reports whether no other agent follows on this node: somebody
@@ -28,7 +29,7 @@ func (a *Agent) isRemoved(ctx context.Context) bool {
 func (a *Agent) findRemoval(ctx context.Context) bool {
 	switch {
 	case os.Getenv("NOTIFY_SOCKET") != "":
-		job, err := findSystemdJob(ctx, a.cfg.Paths.Path("/run/dbus/system_bus_socket"))
+		job, err := findSystemdJob(ctx, a.cfg.Paths.Path(services.SystemBus))
 		return err == nil && job == "stop"
 	case kube.IsInPod():
 		node, isCertain := kube.NodeName(a.cfg.Paths, "", a.cfg.Node)
@@ -44,7 +45,7 @@ func (a *Agent) findRemoval(ctx context.Context) bool {
 
 // findSystemdJob returns what systemd is doing with the service of this process, such as "stop" or "restart".
 func findSystemdJob(ctx context.Context, bus string) (string, error) {
-	conn, err := dbus.Connect("unix:path="+dbus.EscapeBusAddressValue(bus), dbus.WithContext(ctx))
+	conn, err := services.Connect(ctx, bus)
 	if err != nil {
 		return "", err
 	}

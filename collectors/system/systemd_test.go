@@ -16,6 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/node/services"
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
@@ -60,7 +61,7 @@ func failedUnits(load string, names ...string) (units []unit) {
 func newNodeWithBus(t *testing.T, socket string) *check.Env {
 	t.Helper()
 	env := newNode(t, map[string]string{"root/run/systemd/system/there": "x", "root/run/dbus/there": "x"})
-	if err := os.Symlink(socket, env.Files.Path(systemBus)); err != nil {
+	if err := os.Symlink(socket, env.Files.Path(services.SystemBus)); err != nil {
 		t.Fatal(err)
 	}
 	return env

@@ -13,10 +13,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
-const (
-	systemBus = "/run/dbus/system_bus_socket"
-	systemd   = "org.freedesktop.systemd1" // its name on the bus
-)
+// SystemBus is the socket on which systemd can be asked.
+const SystemBus = "/run/dbus/system_bus_socket"
+
+const systemd = "org.freedesktop.systemd1" // its name on the bus
 
 // settleTime is how long a service counts as failing after systemd has restarted it. Most programs that cannot
 // start exit within that time.
@@ -24,7 +24,7 @@ const settleTime = 30 * time.Second
 
 // State returns the state of a service. It is empty if the service runs, or if systemd cannot be asked.
 func State(ctx context.Context, files nodefiles.Files, service string) fault.ServiceState {
-	bus := files.Path(systemBus)
+	bus := files.Path(SystemBus)
 	if _, err := nodefiles.UseLocal(files, bus, os.Stat); err != nil {
 		return ""
 	}
@@ -35,6 +35,11 @@ func State(ctx context.Context, files nodefiles.Files, service string) fault.Ser
 	return u.state(time.Now())
 }
 
+// Connect connects to the socket of a bus. The connection ends with ctx, or when the caller closes it.
+func Connect(ctx context.Context, bus string) (*dbus.Conn, error) {
+	return dbus.Connect("unix:path="+dbus.EscapeBusAddressValue(bus), dbus.WithContext(ctx))
+}
+
 // unit has properties of a service.
 type unit struct {
 	load, active, sub string // the states
@@ -43,7 +48,7 @@ type unit struct {
 }
 
 func readUnit(ctx context.Context, bus, name string) (u unit, err error) {
-	conn, err := dbus.Connect("unix:path="+dbus.EscapeBusAddressValue(bus), dbus.WithContext(ctx))
+	conn, err := Connect(ctx, bus)
 	if err != nil {
 		return u, err
 	}
