@@ -58,6 +58,22 @@ func TestMemberWaitsForLostServers(t *testing.T) {
 	}
 }
 
+func TestLostQuorumSaysTheSameOnce(t *testing.T) {
+	view := withoutServers(0, "")
+	for i := range 2 {
+		member := health.EtcdState{Name: view.Nodes[i].Name, Local: true, ID: health.EtcdID(i + 1), Voters: []health.EtcdID{1, 2, 3}}
+		view.Nodes[i].Snapshot.Facts[0].Value = member.Value()
+		view.Nodes[i].Snapshot.Results = []health.Result{{
+			Check: "etcd", Subject: "127.0.0.1:2379", Status: health.Critical, Summary: "etcd does not respond", Since: atMinute(0),
+		}}
+	}
+	s := diagnosis.Observe(view)
+	prepared.Fresh().Diagnose(&s)
+	if want := "on s1 and s2, etcd does not respond"; len(s.Causes) != 1 || s.Causes[0].Details != want {
+		t.Errorf("got %+v, want the details %q", s.Causes, want)
+	}
+}
+
 func TestSidesHaveOnlyMembersThatWereSeen(t *testing.T) {
 	const here = "etcd: 1 of 3 members, no quorum"
 	view := withoutServers(2, fault.ServiceStarting)
