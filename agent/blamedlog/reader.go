@@ -25,8 +25,6 @@ import (
 const (
 	// interval is how often the problems of the cluster are looked at, and how long reading may take.
 	interval = 10 * time.Second
-	// maxPause is how often the log of an old problem is read.
-	maxPause = time.Minute
 	// maxSearches limits what other nodes can make this one read.
 	maxSearches = 8
 )
@@ -113,7 +111,7 @@ func (s *search) readIfDue(ctx context.Context, files nodefiles.Files, now time.
 		line.Time = time.Time{} // facts have no ages, and this node's clock may be wrong
 	}
 	s.line = line
-	s.due = now.Add(min(now.Sub(s.problem.Began)/4, maxPause))
+	s.due = lasterror.NextSearch(&s.problem)
 }
 
 // findSearches returns the searches for the present problems, and continues those that have begun.

@@ -20,8 +20,6 @@ const (
 	logPatience = time.Second
 	// logTimeout limits the reading for one run of a check.
 	logTimeout = 10 * time.Second
-	// maxLogInterval is how often the log of an old problem is read. That of a new one is read at each run.
-	maxLogInterval = time.Minute
 )
 
 // logLines adds to the problems of one check the lines of logs that explain them.
@@ -115,8 +113,7 @@ func (l *logLines) read(ctx context.Context, files nodefiles.Files, due []*logSe
 	for _, search := range due {
 		l.mu.Lock()
 		problem := search.problem
-		age := problem.Observed.Sub(problem.Began)
-		search.due = problem.Observed.Add(min(age/4, maxLogInterval))
+		search.due = lasterror.NextSearch(&problem)
 		l.mu.Unlock()
 
 		line := l.find(ctx, files, search.kind, &problem, l.outages.until(problem.Observed)...)

@@ -25,6 +25,9 @@ const (
 // patience is how long a log may take to respond. Logs are rarely in the cache, and no result waits for them.
 const patience = 3 * time.Second
 
+// maxPause is how often the log of an old problem is read.
+const maxPause = time.Minute
+
 // Find returns the masked line that explains a problem, or nil. It reads the logs of this node. The outages tell which
 // failed connections are only effects, and when the program did not work before.
 func Find(ctx context.Context, files nodefiles.Files, kind *fault.Kind, problem *health.Result, outages ...Outage) *health.LogLine {
@@ -35,6 +38,12 @@ func Find(ctx context.Context, files nodefiles.Files, kind *fault.Kind, problem 
 		return nil
 	}
 	return line
+}
+
+// NextSearch returns when to read the logs of a problem again: soon while it is new, and later once a minute.
+func NextSearch(problem *health.Result) time.Time {
+	age := problem.Observed.Sub(problem.Began)
+	return problem.Observed.Add(min(age/4, maxPause))
 }
 
 // find returns the first line that gives a reason, or else the first that at least says what the program waits for.
