@@ -17,7 +17,7 @@ var openshift = &Distro{
 	Namespaces: []string{"openshift-dns", "openshift-ovn-kubernetes", "openshift-sdn", "openshift-multus", "openshift-kube-proxy"},
 	Aliases:    map[string]string{"dns-default": "coredns", "openshift-kube-proxy": "kube-proxy"},
 	Components: map[Program]Component{
-		Kubelet:           hostKubelet,
+		Kubelet:           {Log: hostKubelet.Log, Restart: Command{Line: "systemctl --no-block restart kubelet", Pods: KeepRunning}}, // it has Type=notify
 		Runtime:           {Log: Journal{Unit: "crio"}, Restart: Command{Line: "systemctl --no-block restart crio", Pods: KeepRunning}},
 		APIProxy:          hostAPIProxy,
 		KubeProxy:         openshiftPod(KubeProxy),
