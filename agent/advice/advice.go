@@ -79,10 +79,18 @@ func For(c *Cause) (steps []Step, avoid string) {
 
 // templates returns the steps for the installation and the situation of the cause.
 func (c *Cause) templates() []fault.Step {
-	return c.followService(slices.DeleteFunc(slices.Clone(stepsOn(c.Node.Installer, c.Fault, c.form())), func(s fault.Step) bool {
+	var steps []fault.Step
+	for _, s := range stepsOn(c.Node.Installer, c.Fault, c.form()) {
 		isForOthers := s.If != 0 && !c.isIn(s.If)
-		return isForOthers || c.isIn(s.Unless)
-	}))
+		if isForOthers || c.isIn(s.Unless) {
+			continue
+		}
+		if s.DeletesNetworkPod() && c.knowsNetworkPod() {
+			s.Command = "kubectl -n NAMESPACE delete pod POD --wait=false"
+		}
+		steps = append(steps, s)
+	}
+	return c.followService(steps)
 }
 
 func (c *Cause) isIn(situation fault.Situation) bool {

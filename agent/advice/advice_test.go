@@ -98,9 +98,9 @@ func TestStepsFitTheNode(t *testing.T) {
 			{"On n1: Restart kube-apiserver. Pods keep running. The whole control plane of this node restarts.", "systemctl --no-block restart k3s"},
 			{"On n1: If kube-apiserver hangs again, read its log.", "journalctl --no-pager -u k3s -n 50"},
 		}},
-		{"kube-proxy in a pod", Cause{Fault: fault.ServiceKind, Form: fault.IPTables, Node: node("kubeadm", false)}, [][2]string{
+		{"kube-proxy in a pod", Cause{Fault: fault.ServiceKind, Node: node("kubeadm", false)}, [][2]string{
 			{"Where kubectl works: Restart kube-proxy on n1. It writes its rules again.", "kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=n1 --timeout=1m"},
-			{"On n1: See whether kube-proxy has written its rules.", "iptables-save | grep -c KUBE-SVC"},
+			{"On n1: See whether kube-proxy is healthy now.", "curl -sS -m 3 --retry 5 --retry-connrefused http://127.0.0.1:10256/healthz"},
 		}},
 		{"several nodes", Cause{Fault: fault.CRIKind, Form: fault.Hangs, Nodes: []Node{{Name: "n1"}, {Name: "n2"}}, Node: node("kubeadm", false)}, [][2]string{
 			{"On n1 and n2: Restart the container runtime. Pods keep running.", "systemctl --no-block restart containerd"},

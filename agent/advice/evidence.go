@@ -121,11 +121,16 @@ func (c *Cause) readLog(log *fault.Log) (step fault.Step, isKnown bool) {
 		step = fault.Step{On: fault.Kubectl, Text: "Read the log of the pod", Command: "kubectl -n {namespace} logs {name} --tail=50"}
 	case log.PodsOf == fault.DNS:
 		step = fault.Step{On: fault.Kubectl, Text: "Read the logs of the DNS pods", Command: addon.ShowDNSLogs}
-	case log.PodsOf != "" && len(c.Errors) > 0: // otherwise the plugin may have no pod
+	case log.PodsOf != "" && c.knowsNetworkPod():
 		step = fault.Step{On: fault.Kubectl, Text: "Read the log of the CNI plugin's pod on {node}", Command: "kubectl -n NAMESPACE logs POD --all-containers --tail=50"}
+	case log.PodsOf != "" && len(c.Errors) > 0: // otherwise the plugin may have no pod
+		step = fault.Step{On: fault.Kubectl, Text: "Find the CNI plugin's pod on {node}, and read its log", Command: "kubectl -n ITS_NAMESPACE logs ITS_NAME --all-containers --tail=50"}
 	}
 	return step, step.Text != ""
 }
+
+// knowsNetworkPod reports whether the blanks name the pod of the CNI plugin on c.Node.
+func (c *Cause) knowsNetworkPod() bool { return c.Names[fault.PodBlank] != "" && !c.IsFromAfar }
 
 // followService replaces steps that begin with a start or restart if systemd knows the state of the service. Only one that
 // was stopped is simply started.

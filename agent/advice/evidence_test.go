@@ -202,6 +202,16 @@ func TestStepsFollowTheEvidence(t *testing.T) {
 			fix: If the file stays missing, repair the pod of the CNI plugin. If the plugin was uninstalled, remove its configuration from n1.
 			look: On n1: If the problem lasts, read the log of containerd.
 			$ journalctl --no-pager -u containerd -n 30`},
+		{"the same, when the pod is known", faultOn(fault.PodStartKind, fault.NoPluginState, one).
+			with(fault.NamespaceBlank, "kube-flannel").with(fault.PodBlank, "kube-flannel-ds-x7k2p"), `
+			fix: Where kubectl works: Delete the pod of the CNI plugin on n1. Its successor writes the missing file.
+			$ kubectl -n kube-flannel delete pod kube-flannel-ds-x7k2p --wait=false
+			fix: If the file stays missing, repair the pod of the CNI plugin. If the plugin was uninstalled, remove its configuration from n1.`},
+		{"kube-proxy answers, but Services do not", faultOn(fault.ServiceKind, fault.NFTables, one), `
+			look: On n1: See whether the rules of kube-proxy exist.
+			$ nft list ruleset | grep 'goto service-' | head
+			restart: Where kubectl works: If rules are missing, restart kube-proxy on n1. It writes them again.
+			$ kubectl -n kube-system delete pod -l k8s-app=kube-proxy --field-selector spec.nodeName=n1 --timeout=1m`},
 
 		{"k3s waits, and says why", faultOn(fault.KubeletKind, fault.NotRunning, agent).whoseService("k3s-agent", fault.ServiceStarting).withError(agent), `
 			fix: On n1: Fix the error above.

@@ -99,13 +99,13 @@ func withEvidence() (all []Cause) {
 	return all
 }
 
-// mayRestartFirst reports whether a program is stopped or hangs, or has lost what it writes only when it starts.
+// mayRestartFirst reports whether a program is stopped or hangs.
 func mayRestartFirst(c *Cause) bool {
-	hasLostRules := c.Fault.Name == fault.Service && c.Form != fault.NotSynced
+	isSilentProxy := c.Fault.Name == fault.Service && c.Form == ""
 	isStopped := c.Form.IsUnanswered() || c.Form == fault.Proxy || c.Form == fault.PodsIgnored
 	isAlwaysDown := c.Fault.Name == fault.Agent || c.Fault.Name == fault.LostQuorum
 	hasEvidence := len(c.Errors)+len(c.Changes) > 0
-	return !hasEvidence && (hasLostRules || isStopped || isAlwaysDown)
+	return !hasEvidence && (isSilentProxy || isStopped || isAlwaysDown)
 }
 
 var (

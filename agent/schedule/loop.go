@@ -113,6 +113,7 @@ func (l *loop) runOnce(ctx context.Context, startDelay time.Duration) (unconfirm
 	}
 	o.startDelay = startDelay
 	l.job.addServiceStates(ctx, o.Verdicts, &l.schedule.cfg.Env)
+	l.job.addNetworkPod(o.Verdicts, &l.schedule.cfg.Env)
 	l.logs.addTo(ctx, o.Verdicts, &l.job, &l.schedule.cfg.Env)
 	unconfirmed = l.schedule.storeOutcome(ctx, l.record, o)
 	if o.overdue {

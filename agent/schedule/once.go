@@ -36,6 +36,7 @@ func RunOnce(ctx context.Context, env check.Env, jobs []Job) (results []health.R
 		runs.Go(func() {
 			o, startErr := j.startAndExecute(ctx, env)
 			j.addServiceStates(ctx, o.Verdicts, &env)
+			j.addNetworkPod(o.Verdicts, &env)
 			known.note(o.Verdicts, &j, true)
 			checked.Done()
 			checked.Wait()

@@ -5,7 +5,7 @@ import "github.com/grapevine-mesh/grapevine/internal/distro"
 // Service is a node that does not reach the addresses of Services.
 const Service Name = "service"
 
-// The forms of Service. The first three are the modes of kube-proxy, in which rules are missing.
+// The forms of Service. The first three are the modes of a kube-proxy that answers.
 const (
 	IPTables  Form = "iptables"
 	IPVS      Form = "ipvs"
@@ -30,16 +30,19 @@ var ServiceKind = &Kind{
 		{Program: distro.KubeProxy, Forms: proxyForms},
 		{Program: distro.KubeProxy, Forms: proxyForms, Topics: []string{"failed to watch", "failed to list"}, MayBeOld: true}, // it may be long until a Service changes
 	},
-	Steps: restartProxy("See whether kube-proxy is healthy now", "curl -sS -m 3 --retry 5 --retry-connrefused http://127.0.0.1:10256/healthz"),
+	Steps: []Step{
+		{On: FaultyNode, Text: "Restart kube-proxy on {node}. It writes its rules again", Command: "{restart kube-proxy}"},
+		{On: FaultyNode, Text: "See whether kube-proxy is healthy now", Command: "curl -sS -m 3 --retry 5 --retry-connrefused http://127.0.0.1:10256/healthz"},
+	},
 	Forms: map[Form]Variant{
 		Firewall:     firewallVariant,
 		NoForwarding: noForwardingVariant,
 		SilentToPods: silentToPodsVariant,
-		IPTables:     {Steps: restartProxy("See whether kube-proxy has written its rules", "iptables-save | grep -c KUBE-SVC")},
-		IPVS:         {Steps: restartProxy("See whether kube-proxy has created its virtual servers", "{read} /proc/net/ip_vs | head")},
-		NFTables:     {Steps: restartProxy("See whether kube-proxy has written its rules", "nft list ruleset | grep -c 'chain service-'")},
+		IPTables:     {Steps: findRules("iptables-save | grep KUBE-SERVICES | head")},
+		IPVS:         {Steps: findRules("{read} /proc/net/ip_vs | head")},
+		NFTables:     {Steps: findRules("nft list ruleset | grep 'goto service-' | head")},
 		ByPlugin: {Steps: []Step{
-			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}, which implements Services", Command: "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"},
+			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}, which implements Services", Command: "{network plugin}"},
 		}},
 		NotSynced: {Title: "kube-proxy does not update Services", Remote: true, Steps: []Step{
 			{On: OneFaultyNode, Text: "Read why kube-proxy gets no data from the API server", Command: "{log kube-proxy}"},
@@ -49,10 +52,10 @@ var ServiceKind = &Kind{
 	},
 }
 
-// restartProxy returns the restart of kube-proxy, and a step that confirms its success.
-func restartProxy(text, command string) []Step {
+// findRules returns the steps for a kube-proxy that answers. list is the command that prints its rules.
+func findRules(list string) []Step {
 	return []Step{
-		{On: FaultyNode, Text: "Restart kube-proxy on {node}. It writes its rules again", Command: "{restart kube-proxy}"},
-		{On: FaultyNode, Text: text, Command: command},
+		{On: FaultyNode, Text: "See whether the rules of kube-proxy exist", Command: list},
+		{On: FaultyNode, Text: "If rules are missing, restart kube-proxy on {node}. It writes them again", Command: "{restart kube-proxy}"},
 	}
 }

@@ -101,6 +101,15 @@ func (k *Kind) HasStepsFor(form Form) bool {
 	return isDeclared || slices.Contains(k.StepsFor, form)
 }
 
+// NeedsNetworkPod reports whether the steps for a form are about the pod of the CNI plugin.
+func (k *Kind) NeedsNetworkPod(form Form) bool {
+	readsItsLog := slices.ContainsFunc(k.LogsFor(form), func(log Log) bool { return log.PodsOf == Overlay })
+	return readsItsLog || slices.ContainsFunc(k.InForm(form).Steps, Step.DeletesNetworkPod)
+}
+
+// DeletesNetworkPod reports whether the step has the pod of the CNI plugin deleted. Its command only finds that pod.
+func (s Step) DeletesNetworkPod() bool { return s.Command == "{"+string(distro.FindNetworkPlugin)+"}" }
+
 // InForm returns the title and steps for a form. A form that is not declared has those of the fault.
 func (k *Kind) InForm(form Form) Variant {
 	variant, isDeclared := k.Forms[form]

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
@@ -14,6 +15,7 @@ import (
 type LoggedPod struct {
 	Directory string // NAMESPACE_NAME_UID, with a directory for each container
 	Namespace string
+	Name      string
 	Program   *addon.Addon // by its name alone
 }
 
@@ -27,7 +29,20 @@ func (f Files) LoggedPods() (pods []LoggedPod) {
 	for _, directory := range f.Glob(f.PodLogs() + "/*") {
 		namespace, nameAndUID, _ := strings.Cut(path.Base(directory), "_")
 		name, _, _ := strings.Cut(nameAndUID, "_")
-		pods = append(pods, LoggedPod{directory, namespace, addon.OfPod(addon.Pod{Name: name, Node: node})})
+		pods = append(pods, LoggedPod{directory, namespace, name, addon.OfPod(addon.Pod{Name: name, Node: node})})
 	}
 	return pods
+}
+
+// NetworkPod returns the pod of the CNI plugin on this node. It is not known if there are several, as just after a
+// replacement, or with a plugin of several parts.
+func (f Files) NetworkPod() (pod LoggedPod, isKnown bool) {
+	namespaces := addon.Namespaces()
+	pods := slices.DeleteFunc(f.LoggedPods(), func(p LoggedPod) bool {
+		return p.Program.Provides != addon.PodNetwork || !slices.Contains(namespaces, p.Namespace)
+	})
+	if len(pods) != 1 {
+		return LoggedPod{}, false
+	}
+	return pods[0], true
 }
