@@ -46,6 +46,7 @@ func testCluster(t *testing.T, o Options, scenarios []scenario) {
 	try.Must(t, c.InstallGrapevine(t.Context()))
 	c.awaitHealthy(t)
 	t.Run("healthy", c.testHealthy)
+	t.Run("restart", c.testRestart)
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) { c.testFault(t, s) })
 	}
@@ -75,6 +76,23 @@ func (c *Cluster) testHealthy(t *testing.T) {
 	answer, _ := last.Type(t.Context(), "grapevine can-stop "+last.Name) // it may have the only DNS server
 	if strings.Contains(status.Coverage.Text, "etcd") || strings.Contains(answer, "no agent has found") {
 		t.Errorf("something is missed that the cluster has or does not need:\n%s\n%s", status.Coverage.Text, answer)
+	}
+}
+
+// testRestart holds that what k3s writes at each start is neither a change nor a difference.
+func (c *Cluster) testRestart(t *testing.T) {
+	first, last := c.Nodes[0], c.Nodes[len(c.Nodes)-1]
+	began := time.Now()
+	try.Must(t, machine.TypeOnEach(t.Context(), []*machine.Machine{first.Machine}, "systemctl restart k3s"))
+	try.Must(t, machine.TypeOnEach(t.Context(), []*machine.Machine{last.Machine}, "systemctl restart k3s-agent"))
+	time.Sleep(holdTime) // until the agents have read the files again
+	c.awaitHealthy(t)
+	for _, command := range []string{fmt.Sprintf("grapevine changes --since=%.0fs", time.Since(began).Seconds()), "grapevine differences"} {
+		output, err := first.Type(t.Context(), command)
+		try.Must(t, err)
+		if strings.Contains(output, "/var/lib/rancher") {
+			t.Errorf("%s:\n%s", command, output)
+		}
 	}
 }
 
