@@ -74,13 +74,14 @@ func (h *History) recoveredGroups(from time.Time) (recovered []diagnosis.Group) 
 	return recovered[:min(maxRecovered, len(recovered))]
 }
 
-// RestoreBegan sets when problems began. Their agents do not know it if they have restarted since.
+// RestoreBegan sets when problems began. Their agents do not know it if they have restarted since. Another fault of the
+// same subject has a beginning of its own.
 func (h *History) RestoreBegan(problems []diagnosis.Problem) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range problems {
 		p := &problems[i]
-		if e := h.newest[resultKey(p)]; e != nil && e.isOngoing() {
+		if e := h.newest[resultKey(p)]; e != nil && e.isOngoing() && e.isOfFault(string(p.Fault), string(p.Form)) {
 			p.Began = e.Start()
 		}
 	}

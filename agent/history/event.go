@@ -101,6 +101,11 @@ func (e *Event) NodeCount() int { return max(len(e.Nodes), e.AllNodes) }
 // End is when the event ended, or when its nodes fell silent. It is zero if the event is known to go on.
 func (e *Event) End() time.Time { return cmp.Or(e.To, e.LastKnown) }
 
+// isOfFault reports whether the event has this fault and lasting form. Version 0.2.0 stores no form.
+func (e *Event) isOfFault(fault, form string) bool {
+	return e.Fault == fault && (e.lastingForm() == form || e.Form == "")
+}
+
 // endedBefore reports whether the event was over at t.
 func (e *Event) endedBefore(t time.Time) bool { return !e.isOngoing() && e.To.Before(t) }
 

@@ -141,8 +141,7 @@ func (h *History) update(o observation) {
 		}
 		return
 	}
-	isSameForm := o.lastingForm() == e.lastingForm() || e.Form == "" // version 0.2.0 stores none
-	if o.Status == e.Status && o.Fault == e.Fault && isSameForm {
+	if o.Status == e.Status && e.isOfFault(o.Fault, o.lastingForm()) {
 		h.extend(e, o.Event)
 		return
 	}

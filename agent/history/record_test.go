@@ -77,6 +77,23 @@ func TestEventsOfResult(t *testing.T) {
 	}
 }
 
+// Otherwise the change that has caused the second fault would seem to come after it.
+func TestNextFaultHasItsOwnBeginning(t *testing.T) {
+	h := newHistory(t, "", nil)
+	begin := time.Now()
+	problems := func(form fault.Form, began time.Time) []diagnosis.Problem {
+		return []diagnosis.Problem{{Node: "a", Result: health.Result{Check: "cri", Form: form, Status: health.Critical, Since: began}}}
+	}
+	h.record(diagnosis.Status{Time: begin, Problems: problems(fault.NoContainers, begin)})
+	soon := begin.Add(settleTime / 2)
+	for form, want := range map[fault.Form]time.Time{fault.NoContainers: begin, fault.ReturnsErrors: soon} {
+		next := problems(form, soon)
+		if h.RestoreBegan(next); !next[0].Start().Equal(want) {
+			t.Errorf("%s began %v after the first fault", form, next[0].Start().Sub(begin))
+		}
+	}
+}
+
 func TestProblemEndsWhenItsNodeIsRemoved(t *testing.T) {
 	begin := time.Now()
 	events := recordTenMinutes(t, begin, func(now time.Time) diagnosis.Status {
