@@ -142,3 +142,14 @@ func TestHeadlineNamesTheService(t *testing.T) {
 		})
 	}
 }
+
+func TestDetailsDoNotRepeatTheError(t *testing.T) {
+	const end = `OCI runtime create failed: exec: "runc": executable file not found in $PATH: unknown`
+	g := diagnosis.Group{Details: "creating a sandbox: failed to create containerd task: " + end}
+	for line, want := range map[string]string{"RunPodSandbox failed: " + end: "", "RunPodSandbox failed": g.Details} {
+		g.Log = &diagnosis.LastError{LogLine: health.LogLine{Text: line}}
+		if got := g.LongDetails(); got != want {
+			t.Errorf("beside %q: got %q, want %q", line, got, want)
+		}
+	}
+}

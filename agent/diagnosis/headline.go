@@ -20,12 +20,16 @@ func (g *Group) ShortDetails() string {
 	return g.Details
 }
 
-// LongDetails returns the details if they need a line of their own.
+// LongDetails returns the details if they need a line of their own. They do not if the error ends with the same words.
 func (g *Group) LongDetails() string {
-	if len(g.Details) > maxShortDetails {
-		return g.Details
+	if len(g.Details) <= maxShortDetails {
+		return ""
 	}
-	return ""
+	end := g.Details[len(g.Details)-maxShortDetails/2:]
+	if g.Log != nil && strings.HasSuffix(g.Log.Text, end) {
+		return ""
+	}
+	return g.Details
 }
 
 // Headline returns the text with its ShortDetails.
