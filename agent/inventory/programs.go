@@ -2,8 +2,10 @@ package inventory
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
@@ -19,13 +21,16 @@ var componentPrograms = map[string]change.Kind{
 
 // addPrograms adds programs by their size and mode, because they are too large to read.
 func (found items) addPrograms(files nodefiles.Files) {
-	for _, directory := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/opt/bin"} {
-		for program, kind := range componentPrograms {
+	for program, kind := range componentPrograms {
+		var added []fs.FileInfo // one file may be in several directories, by links
+		for _, directory := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/opt/bin"} {
 			name := path.Join(directory, program)
 			info, err := files.Stat(name)
-			if err != nil || !info.Mode().IsRegular() {
+			isSame := func(other fs.FileInfo) bool { return os.SameFile(info, other) }
+			if err != nil || !info.Mode().IsRegular() || slices.ContainsFunc(added, isSame) {
 				continue
 			}
+			added = append(added, info)
 			mode := fmt.Sprintf("%04o", info.Mode().Perm())
 			found[change.Subject(kind, name)] = item{
 				Digest: fmt.Sprint(info.Size(), " ", mode), Summary: "replaced", Changed: changeTime(info), IsProgram: true,
