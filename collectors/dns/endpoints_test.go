@@ -69,6 +69,7 @@ func TestEndpoints(t *testing.T) {
 		s := lenientSettings(alive)
 		s.ClusterDomain = "cluster.local"
 		s.Kubeconfig = kubeconfig
+		s.port = alive.Port()
 		c := &checker{settings: s, env: checktest.Node(t, nil), knowsOutside: map[string]bool{}}
 		var err error
 		if c.discovery.api, err = kube.New(kube.Options{Kubeconfig: kubeconfig, Files: c.env.Files, Logger: c.env.Logger}); err != nil {
@@ -95,6 +96,9 @@ func TestEndpoints(t *testing.T) {
 	}
 	kubectl("", "-n", "kube-system", "set", "selector", "service", "kube-dns", "k8s-app=coredns")
 	run.Await(t, deadService.String(), health.Critical, "its Service selects no pod: the selector is k8s-app=coredns")
+
+	kubectl(fmt.Sprintf(endpointManifest, "c", ip, dead.Port(), true), "apply", "-f", "-")
+	run.Await(t, deadService.String(), health.Critical, fmt.Sprintf("it sends queries to port %d, but the pods answer on port %d", dead.Port(), alive.Port()))
 
 	kubectl(fmt.Sprintf(endpointManifest, "a", ip, alive.Port(), true)+fmt.Sprintf(endpointManifest, "b", ip, wrong.Port(), true)+
 		fmt.Sprintf(endpointManifest, "c", ip, dead.Port(), true)+fmt.Sprintf(endpointManifest, "d", ip, 9, false), "apply", "-f", "-")

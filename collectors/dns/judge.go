@@ -86,7 +86,11 @@ func (c *checker) judgeSilent(subject *check.Subject, s *server, all []*server) 
 	if s.isClusterDNS() && s.fromPod == nil && !hasNoEndpoints {
 		problem += " (asked from the node, without a probe pod)"
 	}
+	wrongPort := slices.IndexFunc(all, func(other *server) bool { return other.hasWrongPort })
 	switch {
+	case s.isClusterDNS() && wrongPort >= 0 && !otherAnswers((*server).isClusterDNS):
+		subject.Critical("does not answer because the DNS Service has a wrong port: it sends queries to port %d, but the pods answer on port %d",
+			all[wrongPort].Port(), c.port).Is(fault.WrongPort)
 	case s.endpoint != nil && c.discovery.err != nil:
 		subject.Unknown("does not answer, and may no longer exist: %s; %v", problem, c.discovery.err)
 	case s.endpoint != nil && s.endpoint.node != "":

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/miekg/dns"
@@ -54,7 +55,10 @@ func (c *checker) queryServers(ctx context.Context, servers []*server) {
 	for _, s := range servers {
 		s.fromPod = s.asSeenBy(c.env.Probe())
 		queries.Go(func() { s.udp = c.queryWithRetries(ctx, "udp", s, s.queryName) })
-		queries.Go(func() { s.tcp = c.queryWithRetries(ctx, "tcp", s, s.queryName) })
+		queries.Go(func() {
+			s.tcp = c.queryWithRetries(ctx, "tcp", s, s.queryName)
+			s.hasWrongPort = c.answersOnlyOnUsualPort(ctx, s)
+		})
 		if s.fromPod != nil && s.endpoint == nil { // pods use the Service
 			queries.Go(func() { s.fromPod.udp = c.queryWithRetries(ctx, "udp", s.fromPod, s.queryName) })
 			queries.Go(func() { s.fromPod.tcp = c.queryWithRetries(ctx, "tcp", s.fromPod, s.queryName) })
@@ -64,6 +68,14 @@ func (c *checker) queryServers(ctx context.Context, servers []*server) {
 		}
 	}
 	queries.Wait()
+}
+
+func (c *checker) answersOnlyOnUsualPort(ctx context.Context, s *server) bool {
+	if s.endpoint == nil || s.Port() == c.port || !errors.Is(s.tcp.err, syscall.ECONNREFUSED) {
+		return false
+	}
+	usual := &server{AddrPort: netip.AddrPortFrom(s.Addr(), c.port)}
+	return c.query(ctx, "udp", usual, s.queryName).err == nil
 }
 
 func (c *checker) queryOutside(ctx context.Context, s *server) answer {

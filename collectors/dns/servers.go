@@ -31,6 +31,8 @@ type server struct {
 	udp     answer // to the query for queryName
 	tcp     answer // to the same query
 	outside answer // to the query for the outside name
+	// hasWrongPort is set for an endpoint that refuses queries, but answers them on the usual port.
+	hasWrongPort bool
 
 	pod     *probepod.Pod // from which it is queried; nil: from the node
 	fromPod *server       // with the answers that the probe pod gets; nil if that cannot query it

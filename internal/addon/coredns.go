@@ -17,10 +17,11 @@ const (
 
 // The commands for cluster DNS.
 const (
-	ListDNSPods   = inDNSNamespace + "get deployment,pods -o wide -l " + DNSSelector
-	ShowDNSLogs   = inDNSNamespace + "logs -l " + DNSSelector + " --prefix --tail=30"
-	StartDNSPods  = inDNSNamespace + "scale deployment -l " + DNSSelector + " --replicas=2"
-	SelectDNSPods = inDNSNamespace + "set selector service kube-dns " + DNSSelector
+	ListDNSPods    = inDNSNamespace + "get deployment,pods -o wide -l " + DNSSelector
+	ShowDNSLogs    = inDNSNamespace + "logs -l " + DNSSelector + " --prefix --tail=30"
+	StartDNSPods   = inDNSNamespace + "scale deployment -l " + DNSSelector + " --replicas=2"
+	EditDNSService = inDNSNamespace + "edit service -l " + DNSSelector
+	SelectDNSPods  = inDNSNamespace + "set selector service kube-dns " + DNSSelector
 
 	inDNSNamespace = "kubectl -n " + DNSNamespace + " "
 )

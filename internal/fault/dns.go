@@ -9,6 +9,7 @@ const DNS Name = "dns"
 const (
 	NoEndpoints    Form = "no-endpoints"     // a Service without a pod that is ready
 	WrongSelector  Form = "wrong-selector"   // the Service selects no pod, although there are some
+	WrongPort      Form = "wrong-port"       // the Service sends queries to a port on which its pods do not listen
 	LocalCache     Form = "local-cache"      // the DNS cache of a node does not answer
 	NoTCP          Form = "no-tcp"           // a server answers only over UDP
 	NoClusterNames Form = "no-cluster-names" // it resolves them wrongly or not at all
@@ -22,7 +23,7 @@ var DNSKind = &Kind{
 	Area:        NetworkArea,
 	Level:       Cluster,
 	Uses:        []Use{{Fault: Service}, {Fault: Resolver, AnyNode: true}},
-	Reasons:     []Form{WrongSelector},
+	Reasons:     []Form{WrongSelector, WrongPort},
 	Shared:      true,
 	ChangedBy:   []Thing{DNSSetup, KubeletSetup, Sysctls, Addresses, ResolverFiles, InstallerFiles},
 	Placeholder: "ADDRESS:53",
@@ -39,6 +40,9 @@ var DNSKind = &Kind{
 		SilentToPods: silentToPodsVariant,
 		WrongSelector: {Steps: []Step{
 			{On: Kubectl, IsExact: true, Does: Fix, Text: "Make the Service select the pods of cluster DNS", Command: addon.SelectDNSPods},
+		}},
+		WrongPort: {Steps: []Step{
+			{On: Kubectl, IsExact: true, Does: Fix, Text: "Set the targetPort of the DNS Service to 53", Command: addon.EditDNSService},
 		}},
 		UnreadyPods: {Steps: []Step{
 			{On: Kubectl, Text: "Read why the DNS pods are not ready", Command: addon.ShowDNSLogs},
