@@ -42,6 +42,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 	"github.com/grapevine-mesh/grapevine/mesh"
 )
 
@@ -192,7 +193,7 @@ func (a *Agent) createParts() {
 	a.watch.DisabledChecks = a.schedule.DisabledChecks
 	a.inventory = inventory.New(inventory.Config{
 		Files: a.cfg.Paths, File: filepath.Join(a.cfg.StoragePath, "inventory.json"), Logger: a.cfg.Logger, StopTimeout: stopTimeout / 2,
-		Onsets: a.watch.Onsets,
+		Onsets: a.watch.Onsets, Elsewhere: func(subject string) []string { return change.ContentsElsewhere(a.mesh.View(), subject) },
 	})
 	a.watch.OnNewCause = a.inventory.ScanSoon
 	a.blamedLogs = blamedlog.NewReader(a.cfg.Paths, collectors.Faults(), a.mesh.View)

@@ -81,14 +81,19 @@ func workloadOf(pod string, program *addon.Addon) string {
 func (v volume) read(files nodefiles.Files, name string, known items) items {
 	subjectOf := func(file string) string { return change.Subject(change.ConfigMap, path.Join(name, file)) }
 	knownList := known[subjectOf(volumeFiles)]
+	found := items{}
 	if knownList.Stamp == v.written.ID {
-		return nil
+		for file := range knownList.Settings {
+			if it, isApart := known[subjectOf(file)]; isApart {
+				found[subjectOf(file)] = it
+			}
+		}
+		return found
 	}
 	entries, err := files.ReadDir(v.directory)
 	if err != nil {
 		return nil
 	}
-	found := items{}
 	list := item{Summary: "edited", Settings: map[string]setting{}, Changed: v.written.Time, Stamp: v.written.ID}
 	for _, entry := range entries[:min(len(entries), maxFilesOfVolume)] {
 		file := entry.Name()
@@ -101,6 +106,9 @@ func (v volume) read(files nodefiles.Files, name string, known items) items {
 		}
 		it := configItem(change.Key{Kind: change.ConfigMap, Name: file}, string(content)).withoutValues()
 		it.Changed = v.written.Time
+		if mayMove(change.ParseKey(subjectOf(file))) {
+			it.Shared = commonChecksum(file, string(content), nil)
+		}
 		// A file stays where it was first kept, or it would seem to change when the volume grows.
 		listed, isListed := knownList.Settings[file]
 		isApart := len(entries) <= maxFilesApart

@@ -59,7 +59,7 @@ func TestFileThatIsBeingWritten(t *testing.T) {
 
 func TestProgramsAndHostName(t *testing.T) {
 	tracker := newTracker(t)
-	edit(t, tracker, "mkdir -p usr/sbin; echo 1 >usr/sbin/runc; chmod 755 usr/sbin/runc; echo a >proc/sys/kernel/hostname")
+	edit(t, tracker, "mkdir -p usr/sbin usr/bin; echo 1 >usr/sbin/runc; ln -s ../sbin/runc usr/bin; chmod 755 usr/sbin/runc; echo a >proc/sys/kernel/hostname")
 	var got []string
 	for _, script := range []string{"touch usr/sbin/runc", "chmod a-x usr/sbin/runc", "echo 22 >usr/sbin/runc", "echo b >proc/sys/kernel/hostname"} {
 		got = edit(t, tracker, script)
@@ -75,14 +75,15 @@ func TestProgramsAndHostName(t *testing.T) {
 	}
 }
 
-func TestConfigMaps(t *testing.T) {
-	// mount POD UID KIND FILE=CONTENT... writes a volume as the kubelet does.
-	const functions = `mount() {
+// mount POD UID KIND FILE=CONTENT... writes a volume as the kubelet does.
+const volumeFunctions = `mount() {
 	mkdir -p var/log/pods/$1_$2; V=var/lib/kubelet/pods/$2/volumes/kubernetes.io~$3/config; mkdir -p $V; D=$(mktemp -d $V/..XXXX); shift 3
 	for file; do echo "${file#*=}" >$D/${file%%=*}; done; ln -sfn $(basename $D) $V/..data; }
 leave() { rm -r var/lib/kubelet/pods/$1; }
 OLD=kube-system_coredns-5d78c9869d-b2x4z NEW=kube-system_coredns-5d78c9869d-k7wq9 CILIUM=kube-system_cilium-b2x4z
 `
+
+func TestConfigMaps(t *testing.T) {
 	const edited = "Corefile in a ConfigMap of kube-system/coredns (setting forward changed)"
 	const many = "mount $CILIUM 3 configmap a=1 b=1 c=1 d=1 e=1 f=1 g=1 h=1 "
 	for name, test := range map[string]struct {
@@ -107,12 +108,49 @@ OLD=kube-system_coredns-5d78c9869d-b2x4z NEW=kube-system_coredns-5d78c9869d-k7wq
 		"an application": {[]string{"mount shop_coredns-0 2 configmap a=1", "mount shop_coredns-0 2 configmap a=2"}, ""},
 	} {
 		tracker := newTracker(t)
-		got := edit(t, tracker, functions+"mount $OLD 1 configmap 'Corefile=forward a'")
+		got := edit(t, tracker, volumeFunctions+"mount $OLD 1 configmap 'Corefile=forward a'")
 		for _, script := range test.scripts {
-			got = edit(t, New(tracker.cfg), functions+script)
+			got = edit(t, New(tracker.cfg), volumeFunctions+script)
 		}
 		if strings.Join(got, "; ") != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestConfigMapOfAPodThatMoves(t *testing.T) {
+	const arrives = "mount $NEW 2 configmap 'Corefile=forward b'"
+	sum := func(target string) string { return commonChecksum("Corefile", "forward "+target+"\n", nil) }
+	for name, test := range map[string]struct {
+		earlier   string // the target in the Corefile of a pod that has left this node
+		elsewhere []string
+		want      string
+	}{
+		"nothing is known":             {},
+		"others have the same":         {elsewhere: []string{sum("a"), sum("b")}},
+		"others have another":          {elsewhere: []string{sum("a")}, want: "edited"},
+		"this node has missed an edit": {earlier: "a", elsewhere: []string{sum("b")}},
+		"it has missed one of two":     {earlier: "c", elsewhere: []string{sum("a")}, want: "edited"},
+		"it knows what others have":    {earlier: "a", elsewhere: []string{sum("a")}, want: "setting forward changed"},
+	} {
+		tracker := newTracker(t)
+		if test.earlier != "" {
+			edit(t, tracker, volumeFunctions+"mount $OLD 1 configmap 'Corefile=forward "+test.earlier+"'")
+			edit(t, tracker, volumeFunctions+"leave 1")
+		}
+		tracker.movedPods.elsewhere = func(string) []string { return test.elsewhere }
+		got := strings.Join(edit(t, tracker, volumeFunctions+arrives), "; ")
+		if test.want != "" {
+			test.want = "Corefile in a ConfigMap of kube-system/coredns (" + test.want + ")"
+		}
+		if got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+
+		edit(t, tracker, "true")
+		moved, items := &tracker.movedPods, tracker.state.Items
+		if early, later := moved.facts(items, time.Now()), moved.facts(items, time.Now().Add(time.Hour)); len(early) > 0 || len(later) != 1 || later[0].Value != sum("b") {
+			t.Errorf("%s: it shares %v at once, and %v later", name, early, later)
 		}
 	}
 }

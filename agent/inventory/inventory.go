@@ -44,6 +44,8 @@ type Config struct {
 	Logger log.Logger
 	// Onsets returns when the present problems of the cluster have begun; may be nil.
 	Onsets func() []time.Time
+	// Elsewhere returns the values of the facts health.Content that other nodes have for a subject; may be nil.
+	Elsewhere func(subject string) []string
 	// StopTimeout is how long Run waits for a scan when the agent stops.
 	StopTimeout time.Duration
 }
@@ -59,6 +61,7 @@ type Tracker struct {
 	// These are used by one scan at a time.
 	state        *state // nil before the first
 	lastGood     *lastGoodFile
+	movedPods    movedPods
 	saveFailed   bool
 	skipped      skips    // by the last scan
 	firstSkipped []string // files that the log has named as beyond the limit
@@ -82,7 +85,10 @@ type problem struct {
 
 // New returns a Tracker. It opens no file.
 func New(cfg Config) *Tracker {
-	return &Tracker{cfg: cfg, scanNow: make(chan struct{}, 1), changed: make(chan struct{}, 1), awaited: make(chan chan struct{})}
+	return &Tracker{
+		cfg: cfg, movedPods: movedPods{elsewhere: cfg.Elsewhere},
+		scanNow: make(chan struct{}, 1), changed: make(chan struct{}, 1), awaited: make(chan chan struct{}),
+	}
 }
 
 // Run scans until ctx ends, even if a disk hangs.
@@ -204,13 +210,14 @@ func (t *Tracker) Scan() {
 	skipped := skips{}
 	t.logTooMany(found.addFiles(files, t.state.Items, skipped))
 	scanned := cmp.Or(t.state.Scanned, now)
+	t.movedPods.replaceOutdated(t.state, found, now)
 	isModified := t.state.update(found, files, now)
 	for _, hang := range missed.All() {
 		skipped[hang.Path] = noResponse
 	}
 	isModified = t.state.noteSkipped(skipped, scanned) || isModified
 	trials := t.followTrials(scanned, now)
-	t.share(append(t.state.setup(found), t.shareGaps(skipped)...), trials, missed.All())
+	t.share(slices.Concat(t.state.setup(found), t.movedPods.facts(t.state.Items, now), t.shareGaps(skipped)), trials, missed.All())
 	t.lastGood.save()
 	if isModified || isClockSet || t.saveFailed {
 		t.save()

@@ -22,6 +22,7 @@ type item struct {
 	Value     string             `json:"value,omitempty"`    // if it is harmless
 	Checksum  string             `json:"checksum,omitempty"` // of a file that is compared between nodes
 	Common    string             `json:"common,omitempty"`   // the checksum without what is the node's own
+	Shared    string             `json:"shared,omitempty"`   // the checksum of a file whose pod may move to another node
 	Summary   string             `json:"summary,omitempty"`  // describes a change of which no more is known
 	Settings  map[string]setting `json:"settings,omitempty"` // by name
 	Invalid   bool               `json:"invalid,omitempty"`  // the file cannot be parsed

@@ -110,6 +110,17 @@ func byContent(subject string, all []holding) (contents []holding) {
 	return contents
 }
 
+// ContentsElsewhere returns the checksums that the other nodes have shared for a file.
+func ContentsElsewhere(v clusterview.View, subject string) (checksums []string) {
+	for i := range v.Nodes {
+		n := &v.Nodes[i]
+		if content := n.LastFacts(health.Content).About(subject).Value; content != "" && n.Name != v.Self {
+			checksums = append(checksums, content)
+		}
+	}
+	return checksums
+}
+
 // Oddity is a value that all failing nodes have, and no healthy one.
 type Oddity struct {
 	Key
