@@ -94,8 +94,7 @@
         --patch='[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--iface=eth1"}]'
   heal:
     cp-1: |
-      kubectl -n kube-flannel patch daemonset kube-flannel-ds --type=json \
-        --patch='[{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": ["--ip-masq", "--kube-subnet-mgr"]}]'
+      kubectl -n kube-flannel rollout undo daemonset kube-flannel-ds
       kubectl -n kube-flannel rollout status daemonset kube-flannel-ds
   expect:
     cause: ^pods kube-flannel/|^overlay$
