@@ -58,7 +58,7 @@ var sharedForms = map[fault.Name][]fault.Form{
 	fault.Etcd:              {fault.NotRunning, fault.Hangs, fault.Untrusted},
 	fault.LostQuorum:        {fault.NotRunning, fault.Hangs, fault.ReturnsErrors},
 	fault.Overlay:           ofPodPaths,
-	fault.Service:           ofPodPaths,
+	fault.Service:           slices.Concat(ofPodPaths, []fault.Form{fault.NoRoute}),
 	fault.DNS:               slices.Concat(ofPodPaths, []fault.Form{fault.UnreadyPods}),
 	fault.Silent:            {fault.NotReady},
 }

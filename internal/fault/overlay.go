@@ -12,7 +12,7 @@ const Overlay Name = "overlay"
 // The forms of Overlay.
 const (
 	NoPlugin  Form = "no-plugin" // the container runtime has no network plugin
-	NoRoute   Form = "no-route"  // to the pods of other nodes
+	NoRoute   Form = "no-route"  // to the pods of other nodes, or to Services
 	Blackhole Form = "blackhole" // a route or routing rule discards the packets
 
 	BetweenNodes Form = "between-nodes" // the packets of pods leave the nodes, and do not arrive

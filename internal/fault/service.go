@@ -41,6 +41,10 @@ var ServiceKind = &Kind{
 		IPTables:     {Steps: findRules("iptables-save | grep KUBE-SERVICES | head")},
 		IPVS:         {Steps: findRules("{read} /proc/net/ip_vs | head")},
 		NFTables:     {Steps: findRules("nft list ruleset | grep 'goto service-' | head")},
+		NoRoute: {Steps: []Step{
+			{On: FaultyNode, Does: Fix, Text: "Add the default route again, or a route for the addresses of Services. Without one, the rules of kube-proxy get no packet"},
+			{On: OtherNode, Text: "See which routes the other nodes have", Command: "{routes}"},
+		}},
 		ByPlugin: {Steps: []Step{
 			{On: Kubectl, Does: Fix, Text: "Delete the pod of the CNI plugin on {node}, which implements Services", Command: "{network plugin}"},
 		}},
