@@ -57,7 +57,8 @@ func (w *writer) writeFix(own []fault.Step) {
 	if len(c.Errors) > 1 {
 		step.Text = "Fix the errors above"
 	}
-	beginsInAPI := len(own) > 0 && own[0].On == fault.Kubectl
+	isOfProgram := slices.ContainsFunc(c.Fault.LogsFor(c.Form), func(log fault.Log) bool { return log.Program != "" })
+	beginsInAPI := len(own) > 0 && own[0].On == fault.Kubectl && !isOfProgram
 	isOfDaemonSet := c.Fault.Name == fault.Service && c.Node.Distro().Command(distro.Restart.Of(distro.KubeProxy)).NeedsAPI
 	if beginsInAPI || isOfDaemonSet {
 		step.On = fault.Anywhere

@@ -119,6 +119,11 @@ func TestStepsFollowTheEvidence(t *testing.T) {
 			$ modprobe br_netfilter; sysctl -w net.bridge.bridge-nf-call-iptables=1
 			fix: On n1: Keep the module and the setting after a reboot.
 			$ echo br_netfilter >/etc/modules-load.d/br_netfilter.conf; echo net.bridge.bridge-nf-call-iptables=1 >/etc/sysctl.d/99-bridge.conf`},
+		{"the node has another name", faultOn(fault.LeaseKind, "", one).withError(one).withChange(change.Machine, "host name", "n1 to w1", "n1", one), `
+			undo: On n1: Set the host name back to n1, and restart the kubelet. Pods keep running.
+			$ systemctl restart kubelet
+			look: On n1: If the problem lasts, read the log of the kubelet.
+			$ journalctl --no-pager -u kubelet -n 50`},
 		{"a threshold evicts pods", faultOn(fault.LeaseKind, fault.Evicts, one).
 			withChange(change.KubeletFile, kubeletFile, "new setting evictionHard", "", one), `
 			undo: On n1: Undo the change of /var/lib/kubelet/config.yaml, and restart the kubelet. Pods keep running.

@@ -62,6 +62,11 @@ func (c *Cause) undo(ch *change.Change) []fault.Step {
 			return nil
 		}
 		return []fault.Step{c.andRestart("Install the earlier version, BEFORE", ch.Key)}
+	case change.Machine:
+		if ch.Key != change.HostName || ch.Before == "" {
+			return nil
+		}
+		return []fault.Step{c.andRestart("Set the host name back to BEFORE", ch.Key)}
 	case change.Credential:
 		if ch.What != change.Removed {
 			return nil

@@ -26,7 +26,7 @@ func (s *state) setup(found items) (facts health.Facts) {
 		key := change.ParseKey(subject)
 		_, isFound := found[subject]
 		hasPodLeft := key.Kind == change.Image && !isFound
-		if hasPodLeft || key == hostName || it.IsProgram {
+		if hasPodLeft || key == change.HostName || it.IsProgram {
 			continue
 		}
 		values[subject] = it.Value

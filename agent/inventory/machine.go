@@ -44,9 +44,6 @@ func (found items) addValue(subject, value string) {
 	}
 }
 
-// hostName is not compared between nodes.
-var hostName = change.Key{Kind: change.Machine, Name: "host name"}
-
 func readSysctl(files nodefiles.Files, name string) string {
 	value, _ := os.ReadFile(filepath.Join(files.Proc, "sys", strings.ReplaceAll(name, ".", "/"))) // its module may not be loaded
 	return strings.Join(strings.Fields(string(value)), " ")
@@ -54,7 +51,7 @@ func readSysctl(files nodefiles.Files, name string) string {
 
 func (found items) addMachine(files nodefiles.Files, known items) {
 	sysctl := func(name string) string { return readSysctl(files, name) }
-	found.addValue(change.Subject(hostName.Kind, hostName.Name), sysctl("kernel.hostname"))
+	found.addValue(change.Subject(change.HostName.Kind, change.HostName.Name), sysctl("kernel.hostname"))
 	found.addValue(change.Subject(change.Machine, "kernel"), sysctl("kernel.osrelease"))
 	found.addValue(change.Subject(change.Machine, "OS"), OperatingSystem(files))
 	found.addValue(change.Subject(change.Machine, "architecture"), runtime.GOARCH)

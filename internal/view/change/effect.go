@@ -30,6 +30,9 @@ var allInOne = func() []string {
 
 // Effects returns on what a change of the thing acts. Most things belong to one program.
 func (k Key) Effects() []Effect {
+	if k == HostName { // it becomes the name of the Node
+		return []Effect{readBy("kubelet")}
+	}
 	switch k.Kind {
 	case Boot, Machine:
 		return atOnce(fault.Machine)

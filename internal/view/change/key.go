@@ -44,6 +44,9 @@ type Key struct {
 	Name string `json:"name"` // of the file, program or setting
 }
 
+// HostName is the name of the machine. It is not compared between nodes.
+var HostName = Key{Kind: Machine, Name: "host name"}
+
 // Subject returns the subject of the fact about a thing.
 func Subject(kind Kind, name string) string { return string(kind) + " " + name }
 
