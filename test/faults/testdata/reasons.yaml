@@ -178,7 +178,7 @@
     reason: failed to find plugin "flannel"
     errors: reason
     mayChange: cni.*flannel
-    step: {does: [undo, fix, restart], has: flannel|CNI plugin|error}
+    step: {does: [undo, fix, restart], has: /opt/cni/bin|CNI plugin|error}
 
 # The rules of flannel accept its packets in the chain FORWARD of iptables, so the policy of that chain does no harm.
 - name: cni-wrong-subnet
