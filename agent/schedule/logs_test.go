@@ -145,11 +145,11 @@ func TestSearchKnowsTheOutagesOfAllChecks(t *testing.T) {
 		run(api, fault.APIServerKind, health.OK)
 		from := run(api, fault.APIServerKind, health.Critical)
 		until := run(api, fault.APIServerKind, health.Critical)
-		run(api, fault.APIServerKind, health.OK)
+		recovered := run(api, fault.APIServerKind, health.OK)
 		again := run(api, fault.APIServerKind, health.Critical)
 		now := run(&logLines{outages: known, find: find}, fault.KubeletKind, health.Warning)
 		want := []lasterror.Outage{
-			{Fault: fault.APIServer, Subject: "s", From: from, Until: until, IsCritical: true},
+			{Fault: fault.APIServer, Subject: "s", From: from, Until: until, IsCritical: true, Recovered: recovered},
 			{Fault: fault.APIServer, Subject: "s", From: again, Until: now, IsCritical: true},
 			{Fault: fault.Kubelet, Subject: "s", Until: now},
 		}

@@ -49,8 +49,14 @@ func (o *outages) note(verdicts []check.Verdict, j *Job, isFirstRun bool) {
 		lasting = append(lasting, at)
 	}
 	for i := range o.list {
-		if o.list[i].check == j.fullName() && !slices.Contains(lasting, i) {
-			o.list[i].isOver = true
+		ended := &o.list[i]
+		if ended.check != j.fullName() || ended.isOver || slices.Contains(lasting, i) {
+			continue
+		}
+		ended.isOver = true
+		isOK := func(v check.Verdict) bool { return v.Subject == ended.Subject && v.Status == health.OK }
+		if ok := slices.IndexFunc(verdicts, isOK); ok >= 0 {
+			ended.Recovered = verdicts[ok].Observed
 		}
 	}
 	if excess := len(o.list) - maxOutages; excess > 0 {

@@ -95,6 +95,8 @@ func TestChoice(t *testing.T) {
 		"habitual, on the topic":             {log: logged(forbidden, 900, 5), topic: "watch"},
 		"a fault that shows late":            {log: logged(forbidden, 900, 5), topic: "watch", declared: fault.Log{MayBeOld: true}, want: "forbidden"},
 		"the same fault for a second time":   {log: logged(forbidden, 900, 9, 5), outages: []Outage{{Fault: fault.Pods, From: before(890), Until: before(800)}}, want: "forbidden"},
+		"the error of the fault before":      {log: logged(forbidden, 50, 40), topic: "watch", outages: []Outage{{Fault: fault.Pods, Subject: "kube-system/kube-scheduler-cp-1", From: before(50), Until: before(40), Recovered: before(35)}}},
+		"the same, if it has not recovered":  {log: logged(forbidden, 50, 40), topic: "watch", outages: []Outage{{Fault: fault.Pods, Subject: "kube-system/kube-scheduler-cp-1", From: before(50), Until: before(40)}}, want: "forbidden"},
 		"during another fault":               {log: logged(forbidden, 900, 9, 5), outages: []Outage{{Fault: fault.DNS, From: before(890), Until: before(800)}}},
 		"older than the agent, on the topic": {log: logged(forbidden, 900, 5), topic: "watch", outages: []Outage{{Fault: fault.Pods, Until: noon}}, want: "forbidden"},
 		"older than the agent":               {log: logged(forbidden, 900, 9, 5), outages: []Outage{{Fault: fault.Pods, Until: noon}}},

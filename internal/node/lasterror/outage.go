@@ -16,6 +16,7 @@ type Outage struct {
 	Subject     string
 	From, Until time.Time // From is zero if the check has not seen the time before
 	IsCritical  bool
+	Recovered   time.Time // when the check has found the subject OK again; zero if it has not
 }
 
 var (
@@ -58,4 +59,9 @@ func (q *question) failsHere() bool {
 	return slices.ContainsFunc(q.outages, func(o Outage) bool {
 		return o.Fault == q.fault && o.IsCritical && o.Until.After(q.began.Add(-detectionDelay)) && hostaddr.IsOwn(o.Subject)
 	})
+}
+
+// hasRecoveredSince reports whether the subject has worked after a time, which then belongs to an earlier fault.
+func (q *question) hasRecoveredSince(t time.Time) bool {
+	return slices.ContainsFunc(q.outages, func(o Outage) bool { return o.Fault == q.fault && o.Subject == q.subject && o.Recovered.After(t) })
 }

@@ -51,6 +51,9 @@ func (q *question) findRepeated(runs []run, habits habits, isTruncated bool) (re
 
 // isSignificant reports whether a new complaint has to do with the fault.
 func (q *question) isSignificant(e *repetition, current *run) bool {
+	if q.hasRecoveredSince(e.last.time) {
+		return false
+	}
 	levelCounts := e.last.level > info || q.AnyLevel
 	isOnTopic := len(q.Topics) > 0 && levelCounts
 	if isOnTopic && q.began.Sub(e.last.time).Abs() < detectionDelay { // it may be logged only once
