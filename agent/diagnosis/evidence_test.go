@@ -45,6 +45,10 @@ func TestErrorsOfSeveralNodes(t *testing.T) {
 			[]string{"n1 cannot bind 10.0.0.1:10250", "n2 cannot bind 10.0.0.2:10250"},
 			[]string{"Error: n1 cannot bind 10.0.0.1:10250 (in log on n1 and n2)"},
 		},
+		"own name in a URL": {
+			[]string{"Get /nodes?name%3Dn1: refused", "Get /nodes?name%3Dn2: refused"},
+			[]string{"Error: Get /nodes?name%3Dn1: refused (in log on n1 and n2)"},
+		},
 		"the address of one of them": {
 			[]string{"dial 10.0.0.1:6443", "dial 10.0.0.1:6443", "dial 10.0.0.13:6443"},
 			[]string{"Error: dial 10.0.0.1:6443 (in log on n1 and n2)", "Error: dial 10.0.0.13:6443 (in log on n3)"},

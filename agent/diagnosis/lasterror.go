@@ -140,7 +140,9 @@ func replaceWord(line, word, replacement string) string {
 		start := done + i
 		end := start + len(word)
 		b.WriteString(line[done:start])
-		if isAlphanumericAt(line, start-1) || isAlphanumericAt(line, end) {
+		followsEscape := start >= 3 && line[start-3] == '%' // as in the URL name%3Dnode-1
+		continuesWord := isAlphanumericAt(line, start-1) && !followsEscape
+		if continuesWord || isAlphanumericAt(line, end) {
 			b.WriteString(word)
 		} else {
 			b.WriteString(replacement)
