@@ -22,7 +22,7 @@ var CreationKind = &Kind{
 	Placeholder: "NAMESPACE/NAME",
 	StepsFor:    []Form{RefusedPods},
 	Steps: []Step{
-		{On: Kubectl, Text: "Read why the API server refuses the pods", Command: "kubectl -n {namespace} get events --field-selector reason=FailedCreate"},
 		{Text: "Correct the quota, policy or service account that the error names. Then restart the rollout of {name}, or the next attempt may take 17 minutes"},
+		{On: Kubectl, Text: "If the problem lasts, read why the API server refuses the pods", Command: "kubectl -n {namespace} get events --field-selector reason=FailedCreate"},
 	},
 }
