@@ -83,6 +83,7 @@ func (v volume) read(files nodefiles.Files, name string, known items) items {
 	knownList := known[subjectOf(volumeFiles)]
 	found := items{}
 	if knownList.Stamp == v.written.ID {
+		found[subjectOf(volumeFiles)] = knownList
 		for file := range knownList.Settings {
 			if it, isApart := known[subjectOf(file)]; isApart {
 				found[subjectOf(file)] = it

@@ -155,6 +155,23 @@ func TestConfigMapOfAPodThatMoves(t *testing.T) {
 	}
 }
 
+func TestTrialEndsWhenItsPodLeaves(t *testing.T) {
+	tracker := newTracker(t)
+	for _, step := range []struct {
+		script string
+		trials int
+	}{
+		{"mount $OLD 1 configmap 'Corefile=forward a'", 0},
+		{"mount $OLD 1 configmap 'Corefile=forward b'", 1},
+		{"true", 1},
+		{"leave 1", 0},
+	} {
+		if edit(t, tracker, volumeFunctions+step.script); len(tracker.lastGood.Trials) != step.trials {
+			t.Errorf("after %q: %d trials, want %d", step.script, len(tracker.lastGood.Trials), step.trials)
+		}
+	}
+}
+
 func TestWhatIsOwnDoesNotCountBetweenNodes(t *testing.T) {
 	const pattern = "address: ADDRESS:10250\ntlsCertFile: /pki/NAME.crt\nproviderID: aws:///i-NAME0\nclusterDNS: [10.0.0.10]\n"
 	sum := func(name, address, more string) string {

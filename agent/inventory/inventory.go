@@ -249,6 +249,7 @@ func (t *Tracker) followTrials(lastScan, now time.Time) health.Facts {
 	for _, edit := range t.state.edits {
 		good.add(edit, t.state.Items[change.Subject(edit.Kind, edit.Name)], o)
 	}
+	good.Trials = slices.DeleteFunc(good.Trials, func(tr *trial) bool { return t.movedPods.hasLeft(tr, now) })
 	if len(good.Trials) == 0 {
 		return nil
 	}

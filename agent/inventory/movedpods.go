@@ -29,10 +29,10 @@ func (m *movedPods) replaceOutdated(s *state, found items, now time.Time) {
 	}
 	maps.DeleteFunc(m.lastSeen, func(_ string, seen time.Time) bool { return now.Sub(seen) > sharedAfterLeaving })
 	for subject, it := range found {
-		if it.Shared == "" {
+		if !mayMove(change.ParseKey(subject)) {
 			continue
 		}
-		hasArrived := m.lastSeen[subject].Before(s.Scanned) && s.isSinceScan(subject, it.Changed)
+		hasArrived := it.Shared != "" && m.lastSeen[subject].Before(s.Scanned) && s.isSinceScan(subject, it.Changed)
 		m.lastSeen[subject] = now
 		if !hasArrived || m.elsewhere == nil {
 			continue
@@ -46,6 +46,11 @@ func (m *movedPods) replaceOutdated(s *state, found items, now time.Time) {
 			s.Items[subject] = item{Digest: "on another node", Large: true} // its settings are not known
 		}
 	}
+}
+
+// hasLeft reports whether the thing of a trial is no longer in use on this node, which then would not see its repair.
+func (m *movedPods) hasLeft(t *trial, now time.Time) bool {
+	return mayMove(t.Key) && !m.lastSeen[change.Subject(t.Kind, t.Name)].Equal(now)
 }
 
 // facts returns the checksums of the files that pods have had for long enough to try them.
