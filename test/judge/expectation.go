@@ -27,8 +27,10 @@ type Expectation struct {
 	Node string
 	// Says is in the text or the details of the cause. It is needed if an earlier effect of the fault has the same ID.
 	Says     string
-	Critical bool   // a warning is not enough
-	Warning  string // the ID of another cause that is true, as long as it is only a warning
+	Critical bool // a warning is not enough
+	// Intermittent is for a program that works between its exits. An answer without any cause is true then.
+	Intermittent bool
+	Warning      string // the ID of another cause that is true, as long as it is only a warning
 
 	// Reason is in the text, the details or the evidence of the cause, and on a terminal of 80 columns and 24 rows. There
 	// its spaces are ignored, because lines also break within paths.

@@ -60,6 +60,7 @@ func (j *Judge) Add(s *diagnosis.Status) (isNews bool) {
 	}
 	wrong := j.findWrongLines(s)
 	switch {
+	case j.expect.Intermittent && len(s.Causes) == 0:
 	case !isNamed:
 		wrong = append(wrong, "the cause is no longer the first")
 	case s.Node == j.observer:

@@ -115,6 +115,22 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestIntermittentCause(t *testing.T) {
+	expect := wrongType
+	expect.Intermittent = true
+	j := New(expect, "node-2", nil)
+	j.Add(rightAnswer())
+	j.Add(&diagnosis.Status{Node: "node-2"})
+	if got := j.Verdict(rightScreen); len(got) > 0 {
+		t.Errorf("without a cause: %q", got)
+	}
+	other := rightAnswer()
+	other.Causes[0].ID = "etcd"
+	if j.Add(other); len(j.Verdict(rightScreen)) == 0 {
+		t.Error("another cause is accepted")
+	}
+}
+
 // Another problem with the same ID does not name a fault whose cause has to say something.
 func TestCauseSays(t *testing.T) {
 	fullDatabase := Expectation{Cause: "^etcd$", Says: "of its database quota"}

@@ -589,6 +589,7 @@
   expect:
     cause: ^scheduler$
     node: cp-1
+    says: out of reach # during its restart, it does not answer
     reason: 6444.{0,60}connection refused
     errors: :6444
     changes: [scheduler\.conf]
@@ -604,6 +605,7 @@
   expect:
     cause: ^controller-manager$
     node: cp-1
+    intermittent: true # it exits after it has got the lease
     reason: out (of )?the range of cluster cidr
     errors: reason
     changes: [kube-controller-manager\.yaml]
