@@ -117,9 +117,11 @@ func (h *hintSearch) isOfCluster() bool {
 	return h.group.ClusterWide || h.first.fault.Global || isSharedByNodes
 }
 
-// isSubject reports whether the problem is about the thing itself, or about its pod.
+// isSubject reports whether the problem is about the thing itself, about its certificate, or about its pod.
 func (h *hintSearch) isSubject(key change.Key) bool {
-	return key.Name == h.first.Subject || key.IsOfPod(h.first.Subject, h.first.Node)
+	subject := h.first.Subject
+	isItsKey := subject != "" && change.CertificateOf(key.Name) == subject
+	return key.Name == subject || isItsKey || key.IsOfPod(subject, h.first.Node)
 }
 
 func (h *hintSearch) concerns(key change.Key) bool { return key.Concerns(h.things) || h.isSubject(key) }

@@ -23,17 +23,6 @@ type issue struct {
 	Due time.Time `json:"due,omitzero"`
 }
 
-// certificateOf returns where the certificate of a key would be; empty if the file is no key.
-func certificateOf(name string) string {
-	if base, isKey := strings.CutSuffix(name, ".key"); isKey {
-		return base + ".crt"
-	}
-	if base, isKey := strings.CutSuffix(name, "-key.pem"); isKey {
-		return base + ".pem"
-	}
-	return ""
-}
-
 // keyItem returns the item of a key. All keys that match their certificate are the same: its item tells if the key matters.
 func keyItem(key []byte, certificateName string, certificate []byte) item {
 	it := item{Digest: digest(string(key)), Summary: "replaced", Issue: issue{Digest: digest(string(key))}}

@@ -161,7 +161,7 @@ func readFile(files nodefiles.Files, key change.Key, known item) (item, error) {
 // readCredential also reads a key again when its certificate has been written.
 func readCredential(files nodefiles.Files, name string, info fs.FileInfo, known item) (item, error) {
 	written := stampOf(info)
-	certificateName := certificateOf(name)
+	certificateName := change.CertificateOf(name)
 	if certificateName != "" {
 		if other, err := files.Stat(certificateName); err == nil {
 			written = written.with(stampOf(other))

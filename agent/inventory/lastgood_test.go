@@ -234,6 +234,12 @@ func TestHintIsTheDifferenceFromTheLastGoodState(t *testing.T) {
 			},
 			"/etcd.yaml on n1 (removed), 2 s before the problem",
 		},
+		"the key of a certificate": {
+			func(s *story) {
+				s.set("credential /pki/etcd/peer.key", "new").set("credential /pki/etcd/server.key", "new").fail(health.Result{Check: "certificates", Subject: "/pki/etcd/peer.crt"})
+			},
+			"/pki/etcd/peer.key on n1 (good to new), 2 s before the problem",
+		},
 		"a certificate of another program": {
 			func(s *story) { s.set("credential /pki/etcd/ca.crt", "new").stop("kubelet").fail(kubeletExits) }, "",
 		},

@@ -81,6 +81,17 @@ func (k Key) IsOfPod(pod, node string) bool {
 	return isPartOfPod && addon.Pod{Name: path.Base(pod), Node: node}.BelongsTo(k.program())
 }
 
+// CertificateOf returns where the certificate of a key would be; empty if the file is no key.
+func CertificateOf(name string) string {
+	if base, isKey := strings.CutSuffix(name, ".key"); isKey {
+		return base + ".crt"
+	}
+	if base, isKey := strings.CutSuffix(name, "-key.pem"); isKey {
+		return base + ".pem"
+	}
+	return ""
+}
+
 // AffectsCluster reports whether the thing can cause faults on other nodes.
 func (k Key) AffectsCluster() bool {
 	switch k.Kind {
