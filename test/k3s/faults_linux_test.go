@@ -107,12 +107,12 @@ var withSQLite = []scenario{
 var withEtcd = []scenario{
 	{
 		name: "flannel-wrong-interface", on: agent, observer: "server-1",
-		inject: "ip link add eth9 up type bridge; ip address add 192.0.2.9/24 dev eth9; sleep 60\n" +
+		inject: "ip link add eth9 up type bridge; ip address add 192.0.2.9/24 dev eth9\n" +
 			"echo 'flannel-iface: eth9' >" + config + ".d/flannel.yaml" + restartAgent,
 		repair: "rm " + config + ".d/flannel.yaml; ip link delete eth9",
 		expect: judge.Expectation{
 			Cause: "^overlay$", Node: "agent-1", Critical: true,
-			Reason: "flannel-iface", Errors: judge.None, Changes: []string{"flannel.yaml"},
+			Reason: "flannel.yaml", Errors: judge.None, Changes: []string{"flannel.yaml"}, MayChange: "eth9",
 			Step: judge.Step{Does: []fault.Action{fault.Undo}, Has: "flannel.yaml"},
 		},
 	},
