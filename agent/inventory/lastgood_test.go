@@ -234,6 +234,12 @@ func TestHintIsTheDifferenceFromTheLastGoodState(t *testing.T) {
 			},
 			"/etcd.yaml on n1 (removed), 2 s before the problem",
 		},
+		"a host name, which the kubelet reads at its start": {
+			func(s *story) {
+				s.set("machine host name", "new").wait(days).start("kubelet").fail(health.Result{Check: "kubelet", Fault: fault.Lease})
+			},
+			"host name on n1 (good to new), 12 days before the problem, in effect since the restart at 09:00 UTC",
+		},
 		"the key of a certificate": {
 			func(s *story) {
 				s.set("credential /pki/etcd/peer.key", "new").set("credential /pki/etcd/server.key", "new").fail(health.Result{Check: "certificates", Subject: "/pki/etcd/peer.crt"})

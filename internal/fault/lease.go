@@ -21,7 +21,7 @@ var LeaseKind = &Kind{
 	Level:     Cluster,
 	Reasons:   []Form{Deleted, Removed},
 	Uses:      []Use{{Fault: Kubelet}, {Fault: Overlay}, {Fault: Resolver}, {Fault: APIServer, AnyNode: true}},
-	ChangedBy: []Thing{Machine},
+	ChangedBy: []Thing{KubeletSetup, InstallerFiles},
 	Logs:      []Log{{Program: distro.Kubelet, Forms: []Form{""}, Topics: []string{"lease", "node status", "register", "certificate"}}},
 	StepsFor:  []Form{NotReady},
 	Steps: []Step{
