@@ -146,11 +146,27 @@ func TestConfigMapOfAPodThatMoves(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
+	}
+}
 
-		edit(t, tracker, "true")
-		moved, items := &tracker.movedPods, tracker.state.Items
-		if early, later := moved.facts(items, time.Now()), moved.facts(items, time.Now().Add(time.Hour)); len(early) > 0 || len(later) != 1 || later[0].Value != sum("b") {
-			t.Errorf("%s: it shares %v at once, and %v later", name, early, later)
+func TestOnlyAFileThatHasWorkedIsShared(t *testing.T) {
+	const subject = "configmap kube-system/coredns/config/Corefile"
+	written := time.Now()
+	for name, test := range map[string]struct {
+		age    time.Duration
+		onsets []time.Time
+		want   string
+	}{
+		"it is new":                {age: time.Second, want: "old"},
+		"it has worked":            {age: time.Hour, want: "new"},
+		"a problem has begun":      {age: time.Hour, onsets: []time.Time{written.Add(time.Second)}, want: "old"},
+		"the problem is far older": {age: time.Hour, onsets: []time.Time{written.Add(-time.Hour)}, want: "new"},
+	} {
+		now := written.Add(test.age)
+		moved := movedPods{files: map[string]*mountedFile{subject: {lastSeen: now, good: "old"}}}
+		moved.noteGood(items{subject: {Shared: "new", Changed: written}}, now, func() []time.Time { return test.onsets })
+		if got := moved.facts(); len(got) != 1 || got[0].Value != test.want {
+			t.Errorf("%s: got %v, want %s", name, got, test.want)
 		}
 	}
 }

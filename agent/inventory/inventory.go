@@ -217,7 +217,8 @@ func (t *Tracker) Scan() {
 	}
 	isModified = t.state.noteSkipped(skipped, scanned) || isModified
 	trials := t.followTrials(scanned, now)
-	t.share(slices.Concat(t.state.setup(found), t.movedPods.facts(t.state.Items, now), t.shareGaps(skipped)), trials, missed.All())
+	t.movedPods.noteGood(t.state.Items, now, t.onsets)
+	t.share(slices.Concat(t.state.setup(found), t.movedPods.facts(), t.shareGaps(skipped)), trials, missed.All())
 	t.lastGood.save()
 	if isModified || isClockSet || t.saveFailed {
 		t.save()
@@ -254,16 +255,23 @@ func (t *Tracker) followTrials(lastScan, now time.Time) health.Facts {
 		return nil
 	}
 	o.starts = t.cfg.Files.ProcessStarts(good.processes())
-	if t.cfg.Onsets != nil {
-		for _, onset := range t.cfg.Onsets() {
-			o.onsets = append(o.onsets, onset.Add(change.ClockStep(onset, time.Now())))
-		}
-	}
+	o.onsets = t.onsets()
 	good.observe(o)
 	if slices.ContainsFunc(good.Trials, func(tr *trial) bool { return tr.mayBeRestarting(now) }) {
 		time.AfterFunc(restartInterval, t.ScanSoon)
 	}
 	return good.facts()
+}
+
+// onsets returns when the present problems of the cluster have begun, by the clock as it is set now.
+func (t *Tracker) onsets() (onsets []time.Time) {
+	if t.cfg.Onsets == nil {
+		return nil
+	}
+	for _, onset := range t.cfg.Onsets() {
+		onsets = append(onsets, onset.Add(change.ClockStep(onset, time.Now())))
+	}
+	return onsets
 }
 
 func (t *Tracker) share(facts, trials health.Facts, missed []*nodefiles.HangError) {
