@@ -43,8 +43,20 @@ type Event struct {
 	Repeats        int                  `json:"repeats,omitempty"`   // of a change: how many it stands for. The text has the last, which was made at the end
 	LastKnown      time.Time            `json:"last_known,omitzero"` // when the nodes last reported it, if they are silent now: it may be over
 
+	Incident   string `json:"incident,omitempty"`    // of a cause or group: the same for all that belong together, as this node has recorded them
+	ReplacedBy string `json:"replaced_by,omitempty"` // the ID of a deeper cause that was found later, or of the same problem under another name
+	Stays      []Stay `json:"stays,omitempty"`       // when each node had it
+	Vanished   bool   `json:"vanished,omitempty"`    // no check has found it OK again: its node or its check was removed
+
 	OtherLogs  []diagnosis.LastError `json:"other_logs,omitempty"`   // the errors of other nodes that differ from Log
 	MoreLogsOn []string              `json:"more_logs_on,omitempty"` // nodes with yet other errors, which are left out
+}
+
+// Stay is the time during which one node had a problem.
+type Stay struct {
+	Node string    `json:"node"`        // its name
+	From time.Time `json:"from"`        // when it began there
+	To   time.Time `json:"to,omitzero"` // when it ended there; missing while it lasts
 }
 
 // Evidence returns the lines that the status had.

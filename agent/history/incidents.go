@@ -1,0 +1,67 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// Incident is a cause with all that has followed from it, or a problem without a known cause.
+type Incident struct {
+	// Causes were named as the cause at some time, in the order in which they began. There may be none.
+	Causes []Problem
+	// Others are the effects, in the same order. Without a cause, the first is the problem itself.
+	Others []Problem
+}
+
+// Incidents returns the incidents among events, in the order in which they began.
+func Incidents(events []Event) (incidents []Incident) {
+	causes, others := Merge(events)
+	for _, cause := range causes {
+		incidents = append(incidents, Incident{Causes: []Problem{cause}})
+	}
+	for _, p := range others {
+		i := slices.IndexFunc(causes, func(cause Problem) bool { return p.BeganDuring(&cause) })
+		if i < 0 {
+			incidents = append(incidents, Incident{Others: []Problem{p}})
+		} else {
+			incidents[i].Others = append(incidents[i].Others, p)
+		}
+	}
+	slices.SortStableFunc(incidents, func(a, b Incident) int { return a.Start().Compare(b.Start()) })
+	return incidents
+}
+
+// Problems returns the causes, and then the others.
+func (i *Incident) Problems() []Problem { return slices.Concat(i.Causes, i.Others) }
+
+// Main returns the deepest cause, or else the problem without one.
+func (i *Incident) Main() *Problem {
+	all := i.Problems()
+	return &all[max(0, slices.IndexFunc(all, func(p Problem) bool { return p.ReplacedBy == "" }))]
+}
+
+// Start is when the first of its problems began.
+func (i *Incident) Start() time.Time {
+	first := slices.MinFunc(i.Problems(), func(a, b Problem) int { return a.Start().Compare(b.Start()) })
+	return first.Start()
+}
+
+// Ends returns when the last of its problems ended. If that is zero, it goes on, unless lastKnown says since when its nodes have been silent.
+func (i *Incident) Ends() (to, lastKnown time.Time) {
+	all := i.Problems()
+	whole := all[0].Event
+	for _, p := range all[1:] {
+		whole.To, whole.LastKnown = mergeEnds(&whole, &p.Event)
+	}
+	return whole.To, whole.LastKnown
+}
+
+// Status is the worst of its problems.
+func (i *Incident) Status() (worst health.Status) {
+	for _, p := range i.Problems() {
+		worst = health.Worse(worst, p.Status)
+	}
+	return worst
+}
