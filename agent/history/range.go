@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -17,14 +18,45 @@ const timeLayout = "2006-01-02 15:04"
 // FormatTime returns a time in a form that ParseTime reads.
 func FormatTime(t time.Time) string { return t.UTC().Format(timeLayout) }
 
-// ParseTime reads a time as pages have it, or with seconds and a time zone as JSON has it.
-func ParseTime(written string) (time.Time, error) {
-	for _, layout := range []string{timeLayout, "2006-01-02T15:04", time.DateTime, time.DateOnly, time.RFC3339Nano} {
+// ParseTime reads a time in each form in which commands, pages and JSON have it. Without a time zone it is in UTC.
+// Without a date, as in "09:00", or without a year, as in "Dec 24 18:00", it is the latest such moment before now.
+func ParseTime(written string, now time.Time) (time.Time, error) {
+	bare := strings.TrimSuffix(written, " UTC")
+	now = now.UTC()
+	if t, ok := parseAny(bare, timeLayout, "2006-01-02T15:04", time.DateTime, "2006-01-02T15:04:05", time.DateOnly, time.RFC3339Nano); ok {
+		return t, nil
+	}
+	if t, ok := parseAny(bare, "15:04", time.TimeOnly); ok {
+		t = time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
+		if !t.Before(now) {
+			t = t.AddDate(0, 0, -1)
+		}
+		return t, nil
+	}
+	if t, ok := parseAny(bare, "Jan _2 15:04", time.Stamp); ok {
+		return inLatestYear(t, now), nil
+	}
+	return time.Time{}, fmt.Errorf("%.40q is not a time in UTC such as 18:00 or 2026-12-24 18:00", written)
+}
+
+func parseAny(written string, layouts ...string) (time.Time, bool) {
+	for _, layout := range layouts {
 		if t, err := time.Parse(layout, written); err == nil {
-			return t, nil
+			return t, true
 		}
 	}
-	return time.Time{}, fmt.Errorf("%.40q is not a time in UTC such as %s", written, "2026-12-24 18:00")
+	return time.Time{}, false
+}
+
+// inLatestYear moves t to the latest year in which it is before now.
+func inLatestYear(t, now time.Time) time.Time {
+	for year := now.Year(); ; year-- {
+		moved := t.AddDate(year-t.Year(), 0, 0)
+		exists := moved.Day() == t.Day() // February 29 does only in leap years
+		if exists && moved.Before(now) {
+			return moved
+		}
+	}
 }
 
 // ParseRange reads from= and to=, or since= as a duration before the end. Without them it returns the time
@@ -41,14 +73,14 @@ func ParseRange(parameters url.Values, now time.Time, usual time.Duration) (r Ra
 	}
 	if written := parameters.Get("to"); written != "" {
 		length := r.To.Sub(r.From)
-		r.To, err = ParseTime(written)
+		r.To, err = ParseTime(written, now)
 		if err != nil {
 			return r, fmt.Errorf("to=%w", err)
 		}
 		r.From = r.To.Add(-length)
 	}
 	if written := parameters.Get("from"); written != "" {
-		r.From, err = ParseTime(written)
+		r.From, err = ParseTime(written, now)
 		if err != nil {
 			return r, fmt.Errorf("from=%w", err)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
@@ -102,6 +103,9 @@ func parseDuration(written string) (time.Duration, error) {
 	}
 	return duration, nil
 }
+
+// parseTime reads a time. One without a date is the latest such moment.
+func parseTime(written string) (time.Time, error) { return history.ParseTime(written, time.Now()) }
 
 // parseSize reads a number of bytes.
 func parseSize(text string) (int, error) {

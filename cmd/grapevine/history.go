@@ -52,8 +52,8 @@ func (o *historyOptions) addQueryFlags(cmd *cobra.Command, since string) {
 	o.addFlags(cmd)
 	o.output.addFlags(cmd, "json")
 	valueFlag(cmd.Flags(), &o.query.Since, parseDuration, "since", since, "How far to look back, such as 30m or 3d. With --file, counted back from the last event.")
-	valueFlag(cmd.Flags(), &o.query.From, history.ParseTime, "from", "", "Begin at `TIME` in UTC, such as 2026-12-24T18:00, instead of --since.")
-	valueFlag(cmd.Flags(), &o.query.To, history.ParseTime, "to", "", "End at `TIME` in UTC. --since is counted back from there.")
+	valueFlag(cmd.Flags(), &o.query.From, parseTime, "from", "", "Begin at `TIME` in UTC, such as 2026-12-24T18:00, instead of --since. 18:00 is the last time that it was 18:00.")
+	valueFlag(cmd.Flags(), &o.query.To, parseTime, "to", "", "End at `TIME` in UTC. --since is counted back from there.")
 	cmd.Flags().StringVar(&o.query.Node, "node", "", "Show the node `NAME` only.")
 	cmd.Flags().StringVar(&o.file, "file", "", "Read a `FILE` instead of asking an agent: an agent's storage directory, or history.db from there.")
 	completeFlag(cmd, "node", o.completeNodes)
@@ -87,7 +87,7 @@ func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	if q := &o.query; !q.To.IsZero() {
 		q.From = cmp.Or(q.From, q.To.Add(-q.Since))
 		if !q.From.Before(q.To) {
-			return 0, errors.New("--from must be before --to")
+			return 0, fmt.Errorf("--from must be before --to, but they are %s and %s UTC", history.FormatTime(q.From), history.FormatTime(q.To))
 		}
 	}
 	if err := o.checkAgentKnowsTimes(ctx); err != nil {

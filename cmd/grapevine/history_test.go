@@ -24,7 +24,8 @@ func TestHistoryOfTime(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--from=2026-01-01 --to=2026-01-02T18:00": "Incomplete from 2026-01-01 00:00 to 2026-01-02 18:00 UTC: why.",
 		"--since=2h --to=2026-01-02T18:00":        "Incomplete from 2026-01-02 16:00 to 2026-01-02 18:00 UTC: why.",
-		"--from=2026-01-02 --to=2026-01-01":       "--from must be before --to",
+		"--from=2026-01-02 --to=2026-01-01":       "--from must be before --to, but they are 2026-01-02 00:00 and 2026-01-01 00:00 UTC",
+		"--since=2h --to=09:00":                   " 07:00 to ",
 		"--from=yesterday":                        `"yesterday" is not a time`,
 	} {
 		_, stdout, stderr := runProgram(t, append([]string{"history", "--url", agent.URL}, strings.Fields(flags)...)...)

@@ -17,6 +17,8 @@ func TestParseTimeRange(t *testing.T) {
 	for query, want := range map[string]string{
 		"":                                 "Jan 1 12:01 to Jan 2 12:01",
 		"since=90m":                        "Jan 2 10:31 to 12:01",
+		"from=23:00&to=01:00":              "Jan 1 23:00 to Jan 2 01:00",
+		"from=12:01":                       "Jan 1 12:01 to Jan 2 12:01",
 		"since=2d":                         "Dec 31 12:01 to Jan 2 12:01",
 		"from=2026-01-01T10:00":            "Jan 1 10:00 to Jan 2 12:01",
 		"from=2026-01-01T10:00:00%2B01:00": "Jan 1 09:00 to Jan 2 12:01",
