@@ -199,6 +199,7 @@ func (a *Agent) createParts() {
 	a.blamedLogs = blamedlog.NewReader(a.cfg.Paths, collectors.Faults(), a.mesh.View)
 	a.history = history.New(a.historyConfig())
 	a.watch.RestoreBegan = a.history.RestoreBegan
+	a.watch.Record = a.history.Record
 
 	alerts := a.cfg.Alertmanager
 	alerts.Scheme = a.webScheme

@@ -23,6 +23,8 @@ type Watch struct {
 	DisabledChecks func() []string
 	// RestoreBegan corrects when problems began: agents forget that when they restart; may be nil.
 	RestoreBegan func([]Problem)
+	// Record takes in each new status, and adds what only the past tells; may be nil.
+	Record func(*Status)
 	// OnNewCause is called when a cause appears on any node. It must not block; may be nil.
 	OnNewCause func()
 
@@ -65,6 +67,9 @@ func (w *Watch) Status() Status {
 			w.RestoreBegan(w.latest.Problems)
 		}
 		w.engine.diagnose(&w.latest, newHintFinder(&view).hintsOf)
+		if w.Record != nil {
+			w.Record(&w.latest)
+		}
 		if w.OnNewCause != nil && hasNewCause(w.latest.Causes, earlier) {
 			w.OnNewCause()
 		}

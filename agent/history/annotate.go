@@ -2,111 +2,107 @@ package history
 
 import (
 	"cmp"
-	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
-	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 const (
-	// annotatedTime is how far back Annotate goes.
+	// annotatedTime is how far back a status goes.
 	annotatedTime = 3 * time.Hour
-	// maxRecovered is how many groups Annotate lists that have recovered.
+	// maxRecovered is how many groups a status lists that have recovered.
 	maxRecovered = 20
+	// maxProblems is of how many IDs the ended problems stay in memory.
+	maxProblems = 2000
 )
 
-// Annotate adds to s since when it has its status, the last three hours of each group, and what has
-// recovered. It copies what it changes, because s shares it with others.
-func (h *History) Annotate(s *diagnosis.Status) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if e := h.newest[eventKey{kind: cluster}]; e != nil {
-		s.Since = e.From
+// annotate adds to s since when it has its status, the last three hours of each group, what has recovered, and what has not.
+func (r *record) annotate(s *diagnosis.Status) {
+	r.forgetBefore(s.Time.Add(-annotatedTime))
+	s.Since = r.cluster.From
+	shown := map[string]bool{}
+	for _, g := range s.Groups() {
+		g.History = spansOf(r.problems[g.ID])
+		shown[g.ID] = g.Status != health.Unknown
 	}
-	from := s.Time.Add(-annotatedTime)
-	s.Causes = slices.Clone(s.Causes)
-	for i := range s.Causes {
-		h.annotateGroup(&s.Causes[i].Group, from)
-	}
-	s.Unexplained = h.annotateGroups(s.Unexplained, from)
-	s.Recovered = h.recoveredGroups(from)
+	s.Recovered = r.recovered(shown)
+	s.Lasting = r.lasting()
 }
 
-// annotateGroups returns a copy of the groups with their history.
-func (h *History) annotateGroups(groups []diagnosis.Group, from time.Time) []diagnosis.Group {
-	groups = slices.Clone(groups)
-	for i := range groups {
-		h.annotateGroup(&groups[i], from)
+// forgetBefore removes from memory the problems that have ended before a time, or are too many.
+func (r *record) forgetBefore(oldest time.Time) {
+	for id, problems := range r.problems {
+		surplus := len(problems) - maxSpans
+		r.problems[id] = slices.DeleteFunc(problems, func(p *problem) bool {
+			surplus--
+			isTooMany := surplus >= 0 || len(r.problems) > maxProblems
+			isUnneeded := isTooMany || p.endedBefore(oldest)
+			return isUnneeded && !p.isOngoing()
+		})
+		if len(r.problems[id]) == 0 {
+			delete(r.problems, id)
+		}
+	}
+}
+
+func spansOf(problems []*problem) (spans []diagnosis.Span) {
+	for _, p := range problems {
+		spans = append(spans, p.Spans...)
+	}
+	return spans[max(0, len(spans)-maxSpans):]
+}
+
+// recovered returns the groups that checks have found OK again and that are not shown as wrong, the latest first.
+func (r *record) recovered(shown map[string]bool) (groups []diagnosis.Group) {
+	var found []*problem
+	for id, problems := range r.problems {
+		last := slices.MaxFunc(problems, func(a, b *problem) int { return a.To.Compare(b.To) })
+		isOver := !shown[id] && !slices.ContainsFunc(problems, func(p *problem) bool { return p.isOngoing() })
+		if isOver && !last.Vanished && last.Status != health.Unknown { // what has only been unknown may never have been wrong
+			found = append(found, last)
+		}
+	}
+	slices.SortFunc(found, func(a, b *problem) int { return cmp.Or(b.To.Compare(a.To), strings.Compare(a.ID, b.ID)) })
+	for _, p := range found[:min(maxRecovered, len(found))] {
+		groups = append(groups, diagnosis.Group{
+			ID:      p.ID,
+			Check:   p.Check,
+			Subject: p.Subject,
+			Text:    p.Headline(),
+			Nodes:   p.Nodes,
+			Since:   p.To,
+			History: spansOf(r.problems[p.ID]),
+			Effects: []diagnosis.Group{},
+		})
 	}
 	return groups
 }
 
-func (h *History) annotateGroup(g *diagnosis.Group, from time.Time) {
-	if e := h.newest[groupKey(g)]; e != nil {
-		g.History = e.spansAfter(from)
+// lasting returns the last known status of all that is not over. What goes on under another name is not over either.
+func (r *record) lasting() map[diagnosis.Place]health.Status {
+	if len(r.owners) == 0 {
+		return nil
 	}
-	g.Effects = h.annotateGroups(g.Effects, from)
-}
-
-// recoveredGroups returns the groups that have ended after from, the latest first.
-func (h *History) recoveredGroups(from time.Time) (recovered []diagnosis.Group) {
-	wasBad := func(span diagnosis.Span) bool { return span.Status != health.Unknown }
-	for _, e := range h.newest {
-		// What has only been unknown may never have been wrong.
-		if !e.To.After(from) || !slices.ContainsFunc(e.past, wasBad) {
-			continue
-		}
-		recovered = append(recovered, diagnosis.Group{
-			ID:      e.ID,
-			Check:   e.Check,
-			Subject: e.Subject,
-			Text:    e.Text,
-			Nodes:   e.Nodes,
-			Since:   e.To,
-			History: e.spansAfter(from),
-			Effects: []diagnosis.Group{},
-		})
-	}
-	slices.SortFunc(recovered, func(a, b diagnosis.Group) int { return b.Since.Compare(a.Since) })
-	return recovered[:min(maxRecovered, len(recovered))]
-}
-
-// RestoreBegan sets when problems began. Their agents do not know it if they have restarted since. Another fault of the
-// same subject has a beginning of its own.
-func (h *History) RestoreBegan(problems []diagnosis.Problem) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for i := range problems {
-		p := &problems[i]
-		if e := h.newest[resultKey(p)]; e != nil && e.isOngoing() && e.isOfFault(string(p.Fault), string(p.Form)) {
-			p.Began = e.Start()
+	lasting := map[diagnosis.Place]health.Status{}
+	add := func(id, node string, status health.Status) {
+		for _, place := range []diagnosis.Place{{ID: id, Node: node}, {ID: id}} {
+			lasting[place] = health.Worse(lasting[place], status)
 		}
 	}
-}
-
-// restore reads what Annotate and Recall need of the events that an earlier process has stored. If the
-// file cannot be read, there are none; the first write logs why.
-func (h *History) restore() {
-	now := time.Now()
-	events, err := blocking.Try(func() ([]Event, error) {
-		return readEvents(context.Background(), h.cfg.File, `ended IS NULL OR ended >= ? AND event ->> 'kind' = 'group'`, now.Add(-annotatedTime).UnixMicro())
-	}, nil)
-	if isDamage(err) {
-		h.readDamage.Store(true)
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, event := range events {
-		e := &entry{Event: event, reporters: event.Nodes, lastSeen: cmp.Or(event.To, now)}
-		if earlier := h.newest[e.key()]; earlier != nil {
-			e.past = earlier.past
+	for key, p := range r.owners {
+		if f := p.findings[key]; f.outcome != settles {
+			add(p.ID, f.site, f.status)
 		}
-		if !e.isOngoing() {
-			e.past = append(e.past, e.span())
-		}
-		h.newest[e.key()] = e
 	}
+	for id, problems := range r.problems {
+		if p := problems[len(problems)-1]; p.Vanished && p.ReplacedBy != "" {
+			for _, node := range p.Nodes {
+				add(id, node, lasting[diagnosis.Place{ID: p.ReplacedBy, Node: node}])
+			}
+		}
+	}
+	return lasting
 }

@@ -18,7 +18,7 @@ func BenchmarkRecord(b *testing.B) {
 	measure(b, func(int) {
 		s := diagnosis.Observe(nodes.View())
 		engine.Diagnose(&s)
-		h.record(s)
+		h.Record(&s)
 	})
 }
 

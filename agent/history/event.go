@@ -2,10 +2,11 @@ package history
 
 import (
 	"cmp"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
@@ -21,7 +22,7 @@ const (
 	cluster = "cluster"
 )
 
-// Event is the time during which a cause, a result or a node had one status.
+// Event is the time during which a result or a node had one status, or during which a cause or group lasted.
 type Event struct {
 	diagnosis.Span                      // as this node learned of it
 	Since          time.Time            `json:"since,omitzero"`      // when the problem began, if that was before this event
@@ -43,10 +44,11 @@ type Event struct {
 	Repeats        int                  `json:"repeats,omitempty"`   // of a change: how many it stands for. The text has the last, which was made at the end
 	LastKnown      time.Time            `json:"last_known,omitzero"` // when the nodes last reported it, if they are silent now: it may be over
 
-	Incident   string `json:"incident,omitempty"`    // of a cause or group: the same for all that belong together, as this node has recorded them
-	ReplacedBy string `json:"replaced_by,omitempty"` // the ID of a deeper cause that was found later, or of the same problem under another name
-	Stays      []Stay `json:"stays,omitempty"`       // when each node had it
-	Vanished   bool   `json:"vanished,omitempty"`    // no check has found it OK again: its node or its check was removed
+	Incident   string           `json:"incident,omitempty"`    // of a cause or group: the same for all that belong together, as this node has recorded them
+	ReplacedBy string           `json:"replaced_by,omitempty"` // the ID of a deeper cause that was found later, or of the same problem under another name
+	Stays      []Stay           `json:"stays,omitempty"`       // when each node had it
+	Spans      []diagnosis.Span `json:"spans,omitempty"`       // when it had which status
+	Vanished   bool             `json:"vanished,omitempty"`    // no check has found it OK again: its node or check was removed, or it has got another name
 
 	OtherLogs  []diagnosis.LastError `json:"other_logs,omitempty"`   // the errors of other nodes that differ from Log
 	MoreLogsOn []string              `json:"more_logs_on,omitempty"` // nodes with yet other errors, which are left out
@@ -123,58 +125,32 @@ func (e *Event) endedBefore(t time.Time) bool { return !e.isOngoing() && e.To.Be
 
 func (e *Event) isOngoing() bool { return e.To.IsZero() }
 
-// eventKey identifies what an event is about. It stays the same when the status changes.
-type eventKey struct {
-	kind    string
-	name    string // the ID, or the nodes if there is none
-	check   string
-	subject string
-}
-
-func (e *Event) key() eventKey {
-	return eventKey{kind: e.Kind, name: cmp.Or(e.ID, strings.Join(e.Nodes, " ")), check: e.Check, subject: e.Subject}
-}
-
-func groupKey(g *diagnosis.Group) eventKey {
-	return eventKey{kind: Group, name: g.ID, check: g.Check, subject: g.Subject}
-}
-
-func causeKey(g *diagnosis.Group) eventKey {
-	return eventKey{kind: Cause, name: g.ID, check: g.Check, subject: g.Subject}
-}
-
-func resultKey(p *diagnosis.Problem) eventKey {
-	return eventKey{kind: Result, name: p.Node, check: p.Check, subject: p.Subject}
-}
-
-// entry is the newest event of its key.
-type entry struct {
-	Event
-	reporters []string         // those of Nodes that had it last
-	lastSeen  time.Time        // when the cluster last had the event
-	past      []diagnosis.Span // of a group: earlier events that have ended
-}
-
-// span returns when the event had its status. If it is the first one of a problem, it begins when
-// the problem did.
-func (e *entry) span() diagnosis.Span {
-	span := e.Span
-	isFirst := len(e.past) == 0 || !e.past[len(e.past)-1].To.After(e.Start())
-	if isFirst {
-		span.From = e.Start()
+// takeNews takes what a later sighting adds to an event, and reports whether there was something. An event never loses a
+// node, and its beginning never moves forward.
+func (e *Event) takeNews(now *Event) bool {
+	isOlder := e.Since.Sub(now.Since) > time.Second
+	if isOlder {
+		e.Since = now.Since
 	}
-	return span
-}
-
-// spansAfter returns when the group had which status, without what ended before from.
-func (e *entry) spansAfter(from time.Time) (spans []diagnosis.Span) {
-	for _, span := range e.past {
-		if !span.To.Before(from) {
-			spans = append(spans, span)
-		}
+	isWorse := now.Status.WorseThan(e.Status)
+	hasSpread := len(now.Nodes) > e.NodeCount() && now.Status == e.Status
+	if isOlder || isWorse || hasSpread {
+		e.Status = health.Worse(e.Status, now.Status)
+		e.Form = now.Form
+		e.Text = now.Text
+		e.Summary = now.Summary
 	}
-	if e.isOngoing() {
-		spans = append(spans, e.span())
+	getsLog := e.takeErrors(now)
+	getsHints := now.Hints.Count() > e.Hints.Count()
+	if getsHints {
+		e.Hints = now.Hints
 	}
-	return spans
+	getsNodes := slices.ContainsFunc(now.Nodes, func(node string) bool {
+		_, isKnown := slices.BinarySearch(e.Nodes, node)
+		return !isKnown
+	})
+	if getsNodes {
+		e.Nodes = sortedSet(slices.Concat(e.Nodes, now.Nodes))
+	}
+	return isOlder || isWorse || getsLog || getsHints || getsNodes
 }

@@ -18,30 +18,30 @@ import (
 func TestCauseKeepsTheErrorsOfAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
-		logged := func(node, text string) diagnosis.LastError {
-			return diagnosis.LastError{LogLine: health.LogLine{Source: "log", Text: text}, Node: node}
-		}
-		ofMany := logged("n0", "unknown flag")
-		for i := range 10 * MaxNodes {
-			ofMany.Nodes = append(ofMany.Nodes, fmt.Sprint("n", i))
-		}
 		file := filepath.Join(t.TempDir(), "history.db")
 		runFor(t, newHistory(t, file, func() diagnosis.Status {
-			g := diagnosis.Group{ID: "kubelet", Nodes: []string{"a", "n0"}, Since: begin}
-			if time.Since(begin) < 4*time.Minute {
-				g.Log = new(logged("a", "swap is on"))
+			s := diagnosis.Status{Time: time.Now()}
+			add := func(node, line string, from time.Duration) {
+				p := diagnosis.Problem{Node: node, Result: health.Result{Check: "kubelet", Status: health.Critical, Since: begin}}
+				if age := time.Since(begin); age >= from && age < 4*time.Minute {
+					p.Log = &health.LogLine{Source: "log", Text: line}
+				}
+				s.Nodes = append(s.Nodes, diagnosis.Node{Node: node, Up: true})
+				s.Problems = append(s.Problems, p)
 			}
-			if g.Log != nil && time.Since(begin) > 2*time.Minute {
-				g.OtherLogs = []diagnosis.LastError{ofMany}
+			add("a", "swap is on", 0)
+			for i := range MaxNodes + 1 {
+				add(fmt.Sprintf("n%03d", i), "unknown flag", 2*time.Minute)
 			}
-			return diagnosis.Status{Time: time.Now(), Causes: []diagnosis.Cause{{Group: g, Severity: health.Critical}}}
+			diagnosis.New(nil).Diagnose(&s)
+			return s
 		}), 6*time.Minute)
 
 		events := readAll(t, file, Query{Since: time.Hour})
 		cause := events[slices.IndexFunc(events, func(e Event) bool { return e.Kind == Cause })]
 		want := []diagnosis.Evidence{
 			{Label: diagnosis.LabelError, Text: "swap is on", Source: "in log on a"},
-			{Label: diagnosis.LabelError, Text: "unknown flag", Source: "in log on n0"},
+			{Label: diagnosis.LabelError, Text: "unknown flag", Source: "in log on n000"},
 		}
 		if diff := cmp.Diff(want, cause.Evidence()); diff != "" {
 			t.Error(diff)

@@ -1,6 +1,5 @@
-// Package history records what has been wrong in the cluster, and for how long, as this node has
-// learned of it. An SQLite file has the last 30 days. The last hours are also in memory, for the
-// status page.
+// Package history keeps the record of incidents: what has been wrong in the cluster, and for how long, as this node has
+// learned of it. An SQLite file has the last 30 days. The last hours are also in memory, for the status and for notifications.
 package history
 
 import (
@@ -33,10 +32,10 @@ const (
 
 // Config is what a History needs.
 type Config struct {
-	File          string        // where events are stored; empty: nowhere
-	MaxSize       int           // of File, in bytes
-	ResultChanges func() uint64 // returns another number when a result of any node has another status
-	Status        func() diagnosis.Status
+	File          string                  // where events are stored; empty: nowhere
+	MaxSize       int                     // of File, in bytes
+	ResultChanges func() uint64           // returns another number when a result of any node has another status
+	Status        func() diagnosis.Status // has to pass each new status to Record
 	View          func() clusterview.View // for the changes of the nodes; nil: none are recorded
 	Logger        log.Logger
 	Registry      prometheus.Registerer
@@ -55,17 +54,15 @@ type History struct {
 	// writingSince is when the first attempt to write the current batch began; nil: there is none.
 	writingSince atomic.Pointer[time.Time]
 
-	mu     sync.Mutex          // guards what follows
-	now    time.Time           // of the status that is being recorded
-	newest map[eventKey]*entry // the newest event of each key
+	mu     sync.Mutex // guards what follows
+	record *record    // nil until Run has read the file
 }
 
 // New returns a History. It opens no file.
 func New(cfg Config) *History {
 	return &History{
-		cfg:    cfg,
-		file:   &eventFile{path: cfg.File, maxSize: cfg.MaxSize},
-		newest: map[eventKey]*entry{},
+		cfg:  cfg,
+		file: &eventFile{path: cfg.File, maxSize: cfg.MaxSize},
 		failures: promauto.With(cfg.Registry).NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_history_write_failures_total",
 			Help: "Failed attempts to write the history. They are repeated until one succeeds.",
@@ -92,7 +89,6 @@ func (h *History) Run(ctx context.Context) {
 		news := h.cfg.ResultChanges()
 		if news != recordedNews || !start.Before(due) {
 			status := h.cfg.Status()
-			h.record(status)
 			if h.cfg.View != nil {
 				h.recordChanges(h.cfg.View())
 			}
@@ -101,13 +97,14 @@ func (h *History) Run(ctx context.Context) {
 			}
 			due = beat.Floor(start.Add(quietInterval))
 		}
+		h.queue = append(h.queue, h.takeChanged()...)
 		h.sendQueue(batches)
 		wake.Wait(ctx, beat.After(newsInterval))
 	}
 
 	close(batches)
 	writer.Wait()
-	h.queue = append(h.queue, run.eventUntil(time.Now()))
+	h.queue = append(append(h.queue, h.takeChanged()...), run.eventUntil(time.Now()))
 	_ = h.file.write(h.queue) // there is no time for another attempt
 	h.file.close()
 }

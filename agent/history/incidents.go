@@ -17,16 +17,31 @@ type Incident struct {
 
 // Incidents returns the incidents among events, in the order in which they began.
 func Incidents(events []Event) (incidents []Incident) {
+	positions := map[string]int{} // by the ID of the incident
+	incidentOf := func(p *Problem) *Incident {
+		i, isKnown := positions[p.Incident]
+		if !isKnown || p.Incident == "" {
+			i = len(incidents)
+			positions[p.Incident] = i
+			incidents = append(incidents, Incident{})
+		}
+		return &incidents[i]
+	}
 	causes, others := Merge(events)
 	for _, cause := range causes {
-		incidents = append(incidents, Incident{Causes: []Problem{cause}})
+		incident := incidentOf(&cause)
+		incident.Causes = append(incident.Causes, cause)
 	}
 	for _, p := range others {
-		i := slices.IndexFunc(causes, func(cause Problem) bool { return p.BeganDuring(&cause) })
-		if i < 0 {
-			incidents = append(incidents, Incident{Others: []Problem{p}})
-		} else {
+		// Single results, and versions up to 0.3.0, do not say what has followed from which cause.
+		isDuring := func(i Incident) bool {
+			return p.Incident == "" && slices.ContainsFunc(i.Causes, func(cause Problem) bool { return p.BeganDuring(&cause) })
+		}
+		if i := slices.IndexFunc(incidents, isDuring); i >= 0 {
 			incidents[i].Others = append(incidents[i].Others, p)
+		} else {
+			incident := incidentOf(&p)
+			incident.Others = append(incident.Others, p)
 		}
 	}
 	slices.SortStableFunc(incidents, func(a, b Incident) int { return a.Start().Compare(b.Start()) })
@@ -38,7 +53,10 @@ func (i *Incident) Problems() []Problem { return slices.Concat(i.Causes, i.Other
 
 // Main returns the deepest cause, or else the problem without one.
 func (i *Incident) Main() *Problem {
-	all := i.Problems()
+	all := i.Causes
+	if len(all) == 0 {
+		all = i.Others
+	}
 	return &all[max(0, slices.IndexFunc(all, func(p Problem) bool { return p.ReplacedBy == "" }))]
 }
 

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -8,16 +9,14 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 )
 
-// tolerance is how far apart two moments of one incident may be: nodes notice it at different times, and a
-// check may succeed once in between.
+// tolerance is how far apart two moments of one problem may be: nodes notice it at different times.
 const tolerance = time.Minute
 
 // Problem is the events of one fault, merged. As an Event it covers all their time and nodes, and has the
 // status and the text of the worst.
 type Problem struct {
 	Event
-	Spans []diagnosis.Span // of the events
-	Times int              // how often it began; more than 1 only after FoldRepeats
+	Times int // how often it began; more than 1 only after FoldRepeats
 }
 
 // faultKey is the same for events that may be merged. A disk that is full on one node and slow on another has two.
@@ -36,25 +35,48 @@ func (e *Event) lastingForm() string {
 	return ""
 }
 
-// Merge turns events, the oldest first, into problems in the order in which they began. It omits those that
-// only repeat a cause.
+// eventKey identifies what an event is about. It stays the same when the status changes.
+type eventKey struct {
+	kind    string
+	name    string // the ID, or the nodes if there is none
+	check   string
+	subject string
+}
+
+func (e *Event) key() eventKey {
+	return eventKey{kind: e.Kind, name: cmp.Or(e.ID, strings.Join(e.Nodes, " ")), check: e.Check, subject: e.Subject}
+}
+
+// Merge turns events, the oldest first, into problems in the order in which they began. Each event of an incident is one.
+// Single results, and the events of versions up to 0.3.0, are merged, and left out if they only repeat a cause.
 func Merge(events []Event) (causes, others []Problem) {
-	for _, p := range mergeEvents(events) {
-		switch p.Kind {
-		case Cause:
-			causes = append(causes, *p)
-		case Result, Group, Silent:
-			others = append(others, *p)
+	var ofCauses, ofOthers []Event
+	for _, e := range events {
+		switch {
+		case e.Kind == Cause && e.Incident != "":
+			causes = append(causes, Problem{Event: e, Times: 1})
+		case e.Kind == Group && e.Incident != "":
+			others = append(others, Problem{Event: e, Times: 1})
+		case e.Kind == Cause:
+			ofCauses = append(ofCauses, e)
+		case e.Kind == Result, e.Kind == Group, e.Kind == Silent:
+			ofOthers = append(ofOthers, e)
 		}
 	}
-	others = slices.DeleteFunc(others, func(p Problem) bool {
+	causes = append(causes, mergeEvents(ofCauses)...)
+	merged := slices.DeleteFunc(mergeEvents(ofOthers), func(p Problem) bool {
 		return slices.ContainsFunc(causes, func(cause Problem) bool { return p.repeatsCause(&cause) })
 	})
+	others = append(others, merged...)
+	byStart := func(a, b Problem) int { return a.Start().Compare(b.Start()) }
+	slices.SortStableFunc(causes, byStart)
+	slices.SortStableFunc(others, byStart)
 	return causes, others
 }
 
 // mergeEvents merges events of the same fault if one continues the other, or if they began together.
-func mergeEvents(events []Event) (problems []*Problem) {
+func mergeEvents(events []Event) (all []Problem) {
+	var problems []*Problem
 	type merged struct {
 		Event
 		into *Problem
@@ -68,13 +90,14 @@ func mergeEvents(events []Event) (problems []*Problem) {
 		}
 		key := e.faultKey()
 		p := before.into
-		continues := p != nil && before.faultKey() == key && !before.endedBefore(e.Start().Add(-tolerance))
+		continues := p != nil && before.faultKey() == key && !before.endedBefore(e.Start().Add(-settleTime))
 		if !continues {
 			p = findBeganWith(byFault[key], &e)
 		}
 		if p == nil {
 			p = &Problem{Event: e, Times: 1}
 			p.Nodes = nil // add must not change those of the caller
+			p.Spans = nil
 			byFault[key] = append(byFault[key], p)
 			problems = append(problems, p)
 		}
@@ -83,9 +106,9 @@ func mergeEvents(events []Event) (problems []*Problem) {
 	}
 	for _, p := range problems {
 		p.Nodes = sortedSet(p.Nodes)
+		all = append(all, *p)
 	}
-	slices.SortStableFunc(problems, func(a, b *Problem) int { return a.Start().Compare(b.Start()) })
-	return problems
+	return all
 }
 
 // findBeganWith returns the problem that began together with e, or nil.
@@ -101,7 +124,10 @@ func findBeganWith(problems []*Problem, e *Event) *Problem {
 	return nil
 }
 
-func (p *Problem) beganWith(e *Event) bool { return p.Start().Sub(e.Start()).Abs() <= tolerance }
+// beganWith reports whether e began at about the same time as p, and before p was over.
+func (p *Problem) beganWith(e *Event) bool {
+	return p.Start().Sub(e.Start()).Abs() <= tolerance && !p.endedBefore(e.Start()) && !e.endedBefore(p.Start())
+}
 
 // BeganDuring reports whether p began while a cause lasted.
 func (p *Problem) BeganDuring(cause *Problem) bool {
@@ -146,7 +172,8 @@ func mergeEnds(a, b *Event) (to, lastKnown time.Time) {
 
 // repeatsCause reports whether p is the group or the result of which a cause consists.
 func (p *Problem) repeatsCause(cause *Problem) bool {
-	if p.Check != cause.Check {
+	outlasts := !cause.isOngoing() && !p.endedBefore(cause.To.Add(tolerance))
+	if p.Check != cause.Check || outlasts {
 		return false
 	}
 	if p.Kind == Group {
@@ -159,16 +186,27 @@ func (p *Problem) repeatsCause(cause *Problem) bool {
 	return isSameFault && isSameSubject && p.beganWith(&cause.Event) && !slices.ContainsFunc(p.Nodes, isOtherNode)
 }
 
+// repeatKey is the same for a problem that has come back on the same nodes.
+type repeatKey struct {
+	fault faultKey
+	form  string
+	nodes string
+}
+
+func (p *Problem) repeatKey() repeatKey {
+	return repeatKey{fault: p.faultKey(), form: p.Form, nodes: strings.Join(p.Nodes, " ")}
+}
+
+// IsRepeatOf reports whether FoldRepeats makes p a part of another problem.
+func (p *Problem) IsRepeatOf(other *Problem) bool {
+	return p.ID == other.ID && p.repeatKey() == other.repeatKey()
+}
+
 // FoldRepeats makes one problem of those that came back on the same nodes, for a row of a timeline.
 func FoldRepeats(problems []Problem) (folded []Problem) {
-	type repeatKey struct {
-		fault faultKey
-		form  string
-		nodes string
-	}
 	positions := map[repeatKey]int{}
 	for _, p := range problems {
-		key := repeatKey{fault: p.faultKey(), form: p.Form, nodes: strings.Join(p.Nodes, " ")}
+		key := p.repeatKey()
 		if i, isRepeat := positions[key]; isRepeat {
 			p.Nodes = nil // the first one has them
 			folded[i].add(&p.Event, p.Spans...)

@@ -1,17 +1,21 @@
 package history
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 func TestMerge(t *testing.T) {
@@ -137,7 +141,7 @@ func TestMerge(t *testing.T) {
 			if diff := cmp.Diff(tc.causes, causeTexts); diff != "" {
 				t.Errorf("causes (-want +got):\n%s", diff)
 			}
-			if diff := cmp.Diff(tc.others, gotOthers); diff != "" {
+			if diff := cmp.Diff(tc.others, gotOthers, cmpopts.IgnoreFields(Event{}, "Spans")); diff != "" {
 				t.Errorf("others (-want +got):\n%s", diff)
 			}
 		})
@@ -200,6 +204,24 @@ func TestCausesOfOtherFormsAreNoRepeats(t *testing.T) {
 		got = append(got, fmt.Sprint(p.Text, " ", p.Times))
 	}
 	if want := []string{"hangs 2", "not-running 1"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Version 0.3.0 has stored these events. The member etcd-1 fails, returns, and 25 s later fails again.
+func TestSecondOutageHasARow(t *testing.T) {
+	content, err := os.ReadFile("testdata/second-outage.json")
+	try.Must(t, err)
+	var events []Event
+	try.Must(t, json.Unmarshal(content, &events))
+	var got []string
+	causes, others := Merge(events)
+	for _, p := range slices.Concat(causes, others) {
+		if slices.Contains(p.Nodes, "node-1") && p.Status == health.Critical {
+			got = append(got, fmt.Sprint(p.Kind, " ", p.Start().Format(time.TimeOnly), " ", p.isOngoing()))
+		}
+	}
+	if want := []string{"cause 09:05:16 false", "cause 09:07:02 true", "result 09:06:38 true"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -21,9 +21,9 @@ func recordTenMinutes(t *testing.T, begin time.Time, status func(now time.Time) 
 	for now := begin; now.Before(begin.Add(10 * time.Minute)); now = now.Add(5 * time.Second) {
 		s := status(now)
 		h.RestoreBegan(s.Problems)
-		h.record(s)
+		h.Record(&s)
 	}
-	mustWrite(t, h.file, h.queue)
+	mustWrite(t, h.file, h.takeChanged())
 	return readAll(t, h.cfg.File, Query{Since: time.Hour})
 }
 
@@ -84,7 +84,7 @@ func TestNextFaultHasItsOwnBeginning(t *testing.T) {
 	problems := func(form fault.Form, began time.Time) []diagnosis.Problem {
 		return []diagnosis.Problem{{Node: "a", Result: health.Result{Check: "cri", Form: form, Status: health.Critical, Since: began}}}
 	}
-	h.record(diagnosis.Status{Time: begin, Problems: problems(fault.NoContainers, begin)})
+	h.Record(&diagnosis.Status{Time: begin, Nodes: []diagnosis.Node{{Node: "a", Up: true}}, Problems: problems(fault.NoContainers, begin)})
 	soon := begin.Add(settleTime / 2)
 	for form, want := range map[fault.Form]time.Time{fault.NoContainers: begin, fault.ReturnsErrors: soon} {
 		next := problems(form, soon)
@@ -109,29 +109,6 @@ func TestProblemEndsWhenItsNodeIsRemoved(t *testing.T) {
 	}
 }
 
-// A cause goes on when it turns out to follow from another one.
-func TestCauseBecomesEffect(t *testing.T) {
-	begin := time.Now()
-	engine := diagnosis.New([]*fault.Kind{
-		{Name: "disk"},
-		{Name: "etcd", Uses: []fault.Use{{Fault: fault.Disk}}},
-	})
-	events := recordTenMinutes(t, begin, func(now time.Time) diagnosis.Status {
-		s := diagnosis.Status{Time: now, Nodes: []diagnosis.Node{{Node: "a", Up: true}}}
-		s.Problems = []diagnosis.Problem{{Node: "a", Result: health.Result{Check: "etcd", Status: health.Critical, Since: begin}}}
-		if diskSince := begin.Add(5 * time.Minute); !now.Before(diskSince) {
-			s.Problems = append(s.Problems, diagnosis.Problem{Node: "a", Result: health.Result{Check: "disk", Status: health.Critical, Since: diskSince}})
-		}
-		engine.Diagnose(&s)
-		return s
-	})
-	causes := slices.DeleteFunc(events, func(e Event) bool { return e.Kind != Cause })
-	got := describeEvents(begin, causes)
-	if want := []string{"cause[a]  critical 0s-", "cause[a]  critical 5m0s-"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 // What a silent node has reported last may be over.
 func TestLastKnown(t *testing.T) {
 	const died = 5 * time.Minute
@@ -143,7 +120,7 @@ func TestLastKnown(t *testing.T) {
 	}{
 		"it stays silent":                  {lastKnown: died},
 		"it returns with the problem":      {returns: 8 * time.Minute},
-		"the problem was solved meanwhile": {returns: 8 * time.Minute, isGone: true, to: died},
+		"the problem was solved meanwhile": {returns: 8 * time.Minute, isGone: true, to: 8 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			begin := time.Now().Truncate(time.Second)
@@ -171,25 +148,5 @@ func TestLastKnown(t *testing.T) {
 				t.Errorf("last known after %v, ended after %v; want %v and %v", lastKnown, to, tc.lastKnown, tc.to)
 			}
 		})
-	}
-}
-
-// A cause keeps when and where it began after the first node has recovered.
-func TestCauseMovesToOtherNodes(t *testing.T) {
-	begin := time.Now()
-	events := recordTenMinutes(t, begin, func(now time.Time) diagnosis.Status {
-		g := diagnosis.Group{ID: "dns", Nodes: []string{"a"}, Since: begin}
-		if moved := begin.Add(3 * time.Minute); now.After(moved) {
-			g.Nodes = []string{"b", "c"}
-			g.Since = moved
-		}
-		if now.Sub(begin) > 6*time.Minute {
-			g.Nodes = []string{"d"}
-		}
-		return diagnosis.Status{Time: now, Causes: []diagnosis.Cause{{Group: g, Severity: health.Critical}}}
-	})
-	got := describeEvents(begin, events)
-	if want := []string{"cause[a b c d]  critical 0s-"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -45,7 +45,7 @@ func TestTimeOfQuery(t *testing.T) {
 			{"before the first problem", Query{From: minute(0), To: minute(1)}, ""},
 			{"while only one disk was slow", Query{From: minute(2), To: minute(4)}, "result[a] /var, cause[a] /var"},
 			{"after its end", Query{From: minute(12), To: minute(14)}, "result[b] /srv, cause[b] /srv"},
-			{"as a summary", Query{From: minute(12), To: minute(14), Summary: true}, "running[] , group[b] /srv, cause[b] /srv"},
+			{"as a summary", Query{From: minute(12), To: minute(14), Summary: true}, "running[] , cause[b] /srv"},
 		} {
 			var got []string
 			for _, line := range describeEvents(begin, readAll(t, file, tc.query)) {

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/web/page"
@@ -14,15 +13,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
-
-// currentStatus returns the status of the cluster, with its history if there is one.
-func (s *server) currentStatus() diagnosis.Status {
-	status := s.Diagnosis.Status()
-	if s.History != nil {
-		s.History.Annotate(&status)
-	}
-	return status
-}
 
 // measurements answers with the measured values of node=, which is asked through the mesh.
 func (s *server) measurements(w http.ResponseWriter, r *http.Request) {

@@ -19,8 +19,6 @@ const hostileName = "\"'><script>alert(1)</script>\r\n<img src=x onerror=alert(1
 // hostileHistory has events of a node that sends HTML.
 type hostileHistory struct{}
 
-func (hostileHistory) Annotate(*diagnosis.Status) {}
-
 func (hostileHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
 	span := diagnosis.Span{Status: health.Critical, From: time.Now().Add(-time.Hour)}
 	var events []history.Event

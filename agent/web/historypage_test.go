@@ -15,8 +15,6 @@ import (
 // savedHistory always returns the events of testdata/history.json.
 type savedHistory struct{}
 
-func (savedHistory) Annotate(*diagnosis.Status) {}
-
 func (savedHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
 	return os.ReadFile("testdata/history.json")
 }

@@ -53,7 +53,7 @@ func (s *server) pageInput(ctx context.Context, asked page.Request) page.Input {
 	case page.NetworkView:
 		in.Network = s.currentNetwork(ctx, asked.Pods)
 	}
-	in.Status = s.currentStatus() // last, so that an old one does not stay in memory while this waits
+	in.Status = s.Diagnosis.Status() // last, so that an old one does not stay in memory while this waits
 	return in
 }
 
@@ -76,7 +76,7 @@ func (s *server) writePage(w http.ResponseWriter, r *http.Request, asked page.Re
 func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
 	asked := readPageRequest(r)
 	if !isBrowser(r) { // the text waits neither for the disk nor for other nodes
-		s.writePage(w, r, asked, page.Input{Status: s.currentStatus()})
+		s.writePage(w, r, asked, page.Input{Status: s.Diagnosis.Status()})
 		return
 	}
 	s.writePage(w, r, asked, s.pageInput(r.Context(), asked))

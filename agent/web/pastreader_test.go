@@ -14,8 +14,6 @@ import (
 // hangingHistory is on a disk that does not respond until it is repaired.
 type hangingHistory struct{ repaired chan struct{} }
 
-func (hangingHistory) Annotate(*diagnosis.Status) {}
-
 func (h hangingHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
 	<-h.repaired
 	return json.RawMessage("[]"), nil

@@ -9,7 +9,7 @@ import (
 // status answers with the status as JSON. In a large incident its lists have tens of megabytes, and
 // encoding/json needs three times the size of what it encodes. So their elements are encoded one by one.
 func (s *server) status(w http.ResponseWriter, _ *http.Request) {
-	status := s.currentStatus()
+	status := s.Diagnosis.Status()
 	outline := status
 	outline.Causes = status.Causes[:0]
 	outline.Unexplained = status.Unexplained[:0]

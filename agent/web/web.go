@@ -88,8 +88,6 @@ type Diagnosis interface {
 
 // History is what has been wrong in the cluster.
 type History interface {
-	// Annotate adds the last hours to a status.
-	Annotate(s *diagnosis.Status)
 	// Read returns events as a JSON array.
 	Read(ctx context.Context, q history.Query) (json.RawMessage, error)
 }

@@ -38,8 +38,6 @@ type agent struct {
 // savedHistory always returns the events of a file in agent/web/testdata.
 type savedHistory struct{}
 
-func (savedHistory) Annotate(*diagnosis.Status) {}
-
 func (savedHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
 	return os.ReadFile("../../agent/web/testdata/history.json")
 }

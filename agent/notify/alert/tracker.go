@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/common/model"
+
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -35,6 +37,8 @@ type Episode struct {
 	SeenAt    time.Time        `json:"-"` // when the cause was last present, or may have been
 
 	dueAt      time.Time
+	wasDue     bool
+	stillLasts bool // it is not shown as a cause, but the record of incidents has no end for it
 	isReplaced bool // the same cause is present on the node with other labels, such as another severity
 }
 
@@ -44,8 +48,21 @@ type Place struct{ Cause, Node string }
 // Place stays the same when the severity changes, unlike the ID.
 func (e *Episode) Place() Place { return Place{e.CauseID, string(e.Labels["node"])} }
 
+func (e *Episode) severity() health.Status {
+	if e.Labels["severity"] == model.LabelValue(health.Warning.String()) {
+		return health.Warning
+	}
+	return health.Critical
+}
+
 // IsDue reports whether the cause has lasted long enough for a notification, without an interruption.
 func (e *Episode) IsDue(now time.Time) bool { return e.IsPresent && !now.Before(e.dueAt) }
+
+// IsFiring reports whether the episode is due, or was due and has not ended, as when a deeper cause has replaced it.
+func (e *Episode) IsFiring(now time.Time) bool {
+	goesOn := e.wasDue && e.stillLasts
+	return goesOn || e.IsDue(now)
+}
 
 // IsOver reports whether the cause has been absent for so long, or continues as another episode.
 func (e *Episode) IsOver(absence time.Duration, now time.Time) bool {
@@ -73,7 +90,9 @@ func (t Tracker) Update(status *diagnosis.Status, from Origin, now time.Time) {
 	for id, e := range t {
 		e.IsPresent = presentIDs[id]
 		e.isReplaced = !e.IsPresent && presentPlaces[e.Place()]
-		if e.IsPresent || !isVisible(status, e.Place().Node) {
+		e.wasDue = e.wasDue || e.IsDue(now)
+		e.stillLasts = !e.IsPresent && !e.isReplaced && status.StillLasts(diagnosis.Place{ID: e.CauseID, Node: e.Place().Node}, e.severity())
+		if e.IsPresent || e.stillLasts || !isVisible(status, e.Place().Node) {
 			e.SeenAt = now
 		}
 	}

@@ -15,14 +15,21 @@ import (
 
 // A cause that the agent no longer sees is over only if the agent could see it.
 func TestEndOfCause(t *testing.T) {
+	cause := alerttest.Diagnose(t, samples.V020.Read(t, "status.json"), nil).Causes[0]
+	lasting := func(status health.Status) diagnosis.Status {
+		return diagnosis.Status{Lasting: map[diagnosis.Place]health.Status{{ID: cause.ID, Node: "n2"}: status}}
+	}
 	for name, test := range map[string]struct {
 		later  diagnosis.Status
 		isOver bool
 	}{
-		"the node has recovered":   {diagnosis.Status{Nodes: []diagnosis.Node{{Node: "n2", Up: true}}}, true},
-		"the node was removed":     {diagnosis.Status{}, true},
-		"the node is silent":       {diagnosis.Status{Nodes: []diagnosis.Node{{Node: "n2"}}}, false},
-		"the agent has not joined": {diagnosis.Observe(clusterview.View{Alone: "no seed answers"}), false},
+		"the node has recovered":      {diagnosis.Status{Nodes: []diagnosis.Node{{Node: "n2", Up: true}}}, true},
+		"the node was removed":        {diagnosis.Status{}, true},
+		"the node is silent":          {diagnosis.Status{Nodes: []diagnosis.Node{{Node: "n2"}}}, false},
+		"no check has found it OK":    {lasting(health.Critical), false},
+		"it is only a warning now":    {lasting(health.Warning), true},
+		"an effect is still critical": {diagnosis.Status{Unexplained: []diagnosis.Group{{Followed: cause.ID, Status: health.Critical}}}, false},
+		"the agent has not joined":    {diagnosis.Observe(clusterview.View{Alone: "no seed answers"}), false},
 	} {
 		status := alerttest.Diagnose(t, samples.V020.Read(t, "status.json"), nil)
 		tracker := Tracker{}

@@ -47,7 +47,7 @@ type Config struct {
 type Sender struct {
 	cfg       Config
 	receivers []*receiver
-	alerts    alert.Tracker          // of all present causes, even if other nodes send them
+	alerts    alert.Tracker          // of all causes that have not ended, even if other nodes send them
 	sentAt    map[alert.ID]time.Time // of the alerts that this node has sent within resendDelay
 }
 
@@ -85,13 +85,13 @@ func (s *Sender) Run(ctx context.Context) {
 // update sets s.alerts to those of the present causes, and returns the alerts to send now.
 func (s *Sender) update(status diagnosis.Status, now time.Time) (due []alert.Alert) {
 	s.alerts.Update(&status, alert.NewOrigin(&status, s.cfg.Scheme, s.cfg.Labels), now)
-	s.alerts.DeleteAbsent(func(*alert.Episode) bool { return false })
+	s.alerts.DeleteAbsent(func(a *alert.Episode) bool { return a.IsFiring(now) })
 	maps.DeleteFunc(s.sentAt, func(_ alert.ID, sentAt time.Time) bool { return now.Sub(sentAt) >= resendDelay })
 	if !slices.Contains(alert.ChooseSenders(status.NodesUp()), status.Node) {
 		return nil
 	}
 	for id, a := range s.alerts {
-		if a.IsDue(now) && s.sentAt[id].IsZero() {
+		if a.IsFiring(now) && s.sentAt[id].IsZero() {
 			s.sentAt[id] = now
 			due = append(due, a.Alert)
 		}

@@ -153,7 +153,7 @@ func (r *receiver) selectNews(alerts []*alert.Episode, now time.Time) (news []al
 		isNew := !told.isOpen() && a.IsDue(now) && len(r.told) < maxTold
 		hasBegun = hasBegun || isNew
 	}
-	mayAnnounce := !isOpen || now.Sub(r.attemptedAt[alerts[0].CauseID]) >= updateInterval
+	mayAnnounce := !goesOn || now.Sub(r.attemptedAt[alerts[0].CauseID]) >= updateInterval
 	isSteady := goesOn || isOver                           // not about to begin or end
 	slices.SortStableFunc(news, func(a, b alertNews) int { // what is firing comes first
 		return cmp.Compare(health.BoolValue(a.isOver), health.BoolValue(b.isOver))

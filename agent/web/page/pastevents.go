@@ -69,32 +69,33 @@ func (events pastEvents) gaps(now time.Time) (gaps []timeRange) {
 	return gaps
 }
 
-// pastCause is a cause with the problems that began while it lasted. Which of them followed from it is not stored.
+// pastCause is a cause with the other problems of its incidents.
 type pastCause struct {
 	history.Problem
 	Problems []history.Problem
 }
 
-// rows returns the causes, and the problems that began while there was none.
+// rows returns the causes, and the problems of incidents without one. What has come back is one row.
 func (events pastEvents) rows() (causes []pastCause, others []history.Problem) {
-	merged, problems := history.Merge(events)
-	for _, cause := range history.FoldRepeats(merged) {
-		causes = append(causes, pastCause{Problem: cause})
+	var all []history.Problem
+	effects := map[time.Time][]history.Problem{} // by the key of the main cause
+	for _, incident := range history.Incidents(events) {
+		if len(incident.Causes) == 0 {
+			others = append(others, incident.Others...)
+			continue
+		}
+		all = append(all, incident.Causes...)
+		effects[incident.Main().From] = incident.Others
 	}
-	for _, p := range problems {
-		hasCause := false
-		for i := range causes {
-			if p.BeganDuring(&causes[i].Problem) {
-				causes[i].Problems = append(causes[i].Problems, p)
-				hasCause = true
+	for _, folded := range history.FoldRepeats(all) {
+		row := pastCause{Problem: folded}
+		for _, cause := range all {
+			if cause.IsRepeatOf(&folded) {
+				row.Problems = append(row.Problems, effects[cause.From]...)
 			}
 		}
-		if !hasCause {
-			others = append(others, p)
-		}
-	}
-	for i := range causes {
-		causes[i].Problems = history.FoldRepeats(causes[i].Problems)
+		row.Problems = history.FoldRepeats(row.Problems)
+		causes = append(causes, row)
 	}
 	return causes, history.FoldRepeats(others)
 }

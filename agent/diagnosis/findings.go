@@ -1,0 +1,44 @@
+package diagnosis
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// Finding is one of the problems that a group consists of.
+type Finding struct {
+	*Problem
+	Site string // the node on which the fault probably is
+	// IsConcluded is set if no check reports it, as with a silent node or a lost quorum.
+	IsConcluded bool
+}
+
+// Findings returns the problems of the group, without those of its effects.
+func (g *Group) Findings() iter.Seq[Finding] {
+	return func(yield func(Finding) bool) {
+		for _, p := range g.problems {
+			if !yield(Finding{Problem: &p.Problem, Site: p.site, IsConcluded: !p.reported || p.isQuorum}) {
+				return
+			}
+		}
+	}
+}
+
+// HasResultsOf reports whether the node is up and has run a check, so that a problem which it does not report is over.
+func (n *Node) HasResultsOf(check string) bool {
+	mayHaveRun := n.checks == "" || slices.Contains(strings.Fields(n.checks), check)
+	return n.Up && n.Reason == "" && mayHaveRun
+}
+
+// Place is a group on a node. The node is empty for the group as a whole.
+type Place struct{ ID, Node string }
+
+// StillLasts reports whether something that is no longer shown as a cause is still as bad: no check has found it better,
+// or its critical effects have not recovered.
+func (s *Status) StillLasts(place Place, severity health.Status) bool {
+	isCriticalEffect := func(g Group) bool { return g.Followed == place.ID && g.Status == health.Critical }
+	return !severity.WorseThan(s.Lasting[place]) || slices.ContainsFunc(s.Unexplained, isCriticalEffect)
+}

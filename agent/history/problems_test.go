@@ -1,0 +1,178 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/collectors"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// failure is a result of a story. Times are in minutes; a story lasts 20.
+type failure struct {
+	node, check string
+	from, to    float64
+	status      health.Status // zero: critical
+	fault       fault.Name
+}
+
+// story has three nodes, each with a member of etcd.
+type story struct {
+	failures []failure
+	silent   failure   // when a node sends no data
+	removed  failure   // when a node is not listed
+	restarts []float64 // of the agent that records it
+}
+
+func (f failure) lastsAt(minute float64) bool { return minute >= f.from && minute < f.to }
+
+func (s story) statusAt(begin time.Time) diagnosis.Status {
+	status := diagnosis.Status{Time: time.Now(), Node: "a", Etcd: &diagnosis.Etcd{Members: 3, Reachable: 3}}
+	minute := time.Since(begin).Minutes()
+	for _, name := range []string{"a", "b", "c"} {
+		if s.removed.node == name && s.removed.lastsAt(minute) {
+			continue
+		}
+		n := diagnosis.Node{Node: name, Up: true, AgeSeconds: new(0.0)}
+		if s.silent.node == name && s.silent.lastsAt(minute) {
+			n.Up = false
+			n.AgeSeconds = new((minute - s.silent.from) * 60)
+			status.Partition.Down = []string{name}
+		}
+		status.Nodes = append(status.Nodes, n)
+		for _, f := range s.failures {
+			if f.node != name || !f.lastsAt(minute) || !n.Up {
+				continue
+			}
+			status.Problems = append(status.Problems, diagnosis.Problem{Node: name, Result: health.Result{
+				Check: f.check, Subject: "127.0.0.1:1", Fault: f.fault, Status: cmp.Or(f.status, health.Critical), Since: begin.Add(time.Duration(f.from * float64(time.Minute))),
+			}})
+			if f.check == "etcd" {
+				status.Etcd.Reachable--
+			}
+		}
+	}
+	status.Etcd.Leader = status.Etcd.Reachable > 1
+	return status
+}
+
+// tell returns a line for each incident, and one for what has recovered at the end.
+func (s story) tell(t *testing.T) (lines []string) {
+	begin := time.Now()
+	file := filepath.Join(t.TempDir(), "history.db")
+	var last diagnosis.Status
+	for _, until := range append(s.restarts, 20) {
+		engine := diagnosis.New(collectors.Faults())
+		h := newHistory(t, file, func() diagnosis.Status {
+			status := s.statusAt(begin)
+			engine.Diagnose(&status)
+			return status
+		})
+		runFor(t, h, time.Until(begin.Add(time.Duration(until*float64(time.Minute)))))
+		last = h.cfg.Status()
+	}
+	minute := func(t time.Time) string {
+		if t.IsZero() {
+			return ""
+		}
+		return fmt.Sprint(t.Sub(begin).Round(30 * time.Second).Minutes())
+	}
+	for _, incident := range Incidents(readAll(t, file, Query{Since: time.Hour, Summary: true})) {
+		parts := []string{incident.Main().ID + ":"}
+		for _, p := range incident.Problems() {
+			part := fmt.Sprintf("%s %s %s-%s", p.Kind, p.ID, minute(p.Start()), minute(p.To))
+			for _, stay := range p.Stays {
+				part += fmt.Sprintf(" %s=%s-%s", stay.Node, minute(stay.From), minute(stay.To))
+			}
+			if p.Vanished {
+				part += " vanished"
+			}
+			if !p.LastKnown.IsZero() {
+				part += " last known " + minute(p.LastKnown)
+			}
+			parts = append(parts, "("+part+")")
+		}
+		lines = append(lines, strings.Join(parts, " "))
+	}
+	var recovered []string
+	for _, g := range last.Recovered {
+		recovered = append(recovered, g.ID)
+	}
+	return append(lines, fmt.Sprint("recovered ", recovered))
+}
+
+func TestIncidents(t *testing.T) {
+	for name, test := range map[string]struct {
+		story
+		want []string
+	}{
+		"it comes back": {
+			story{failures: []failure{{node: "a", check: "kubelet", from: 1, to: 3}, {node: "a", check: "kubelet", from: 3.5, to: 99}}},
+			[]string{"kubelet: (cause kubelet 1-3 a=1-3)", "kubelet: (cause kubelet 3.5- a=3.5-)", "recovered []"},
+		},
+		"it moves to another node": {
+			story{failures: []failure{{node: "a", check: "kubelet", from: 1, to: 5}, {node: "b", check: "kubelet", from: 4, to: 9}}},
+			[]string{"kubelet: (cause kubelet 1-9 a=1-5 b=4-9)", "recovered [kubelet]"},
+		},
+		"two faults at the same time": {
+			story{failures: []failure{{node: "a", check: "kubelet", from: 1, to: 5}, {node: "b", check: "scheduler", from: 2, to: 99}}},
+			[]string{"kubelet: (cause kubelet 1-5 a=1-5)", "scheduler: (cause scheduler 2- b=2-)", "recovered [kubelet]"},
+		},
+		"a deeper cause is found": {
+			story{failures: []failure{{node: "a", check: "kubelet", from: 1, to: 6}, {node: "a", check: "cri", from: 2, to: 5}}},
+			[]string{"cri: (cause kubelet 1-6 a=1-6) (cause cri 2-5 a=2-5)", "recovered [kubelet cri]"},
+		},
+		"an effect outlasts its cause": {
+			story{failures: []failure{{node: "a", check: "cri", from: 1, to: 5}, {node: "a", check: "kubelet", from: 2, to: 99}}},
+			[]string{"cri: (cause cri 1-5 a=1-5) (cause kubelet 2- a=2-)", "recovered [cri]"},
+		},
+		"a second member takes the quorum away": {
+			story{failures: []failure{{node: "a", check: "etcd", from: 1, to: 99}, {node: "c", check: "etcd", from: 3, to: 99}}},
+			[]string{"lost-quorum: (cause etcd 1- a=1- c=3-) (cause lost-quorum 3- a=3- c=3-)", "recovered []"},
+		},
+		"the quorum returns without the first member": {
+			story{failures: []failure{{node: "a", check: "etcd", from: 1, to: 99}, {node: "c", check: "etcd", from: 3, to: 5}}},
+			[]string{"lost-quorum: (cause etcd 1- a=1- c=3-5) (cause lost-quorum 3-5 a=3-5 c=3-5)", "recovered [lost-quorum]"},
+		},
+		"the check cannot find out any more": {
+			story{failures: []failure{{node: "a", check: "kubelet", from: 1, to: 5}, {node: "a", check: "kubelet", from: 5, to: 99, status: health.Unknown}}},
+			[]string{"kubelet: (cause kubelet 1- a=1- last known 5)", "recovered []"},
+		},
+		"it becomes another fault": {
+			story{failures: []failure{{node: "a", check: "kubelet", from: 1, to: 5}, {node: "a", check: "kubelet", from: 5, to: 9, fault: fault.Lease}}},
+			[]string{"lease: (cause kubelet 1-5 a=1-5 vanished) (cause lease 5-9 a=5-9)", "recovered [lease]"},
+		},
+		"its node falls silent": {
+			story{failures: []failure{{node: "b", check: "kubelet", from: 1, to: 99}}, silent: failure{node: "b", from: 5, to: 99}},
+			[]string{"kubelet: (cause kubelet 1- b=1- last known 5)", "silent: (cause silent 5- b=5-)", "recovered []"},
+		},
+		"a silent node returns": {
+			story{silent: failure{node: "b", from: 5, to: 9}, restarts: []float64{7}},
+			[]string{"silent: (cause silent 5-9 b=5-9)", "recovered [silent]"},
+		},
+		"its node is removed": {
+			story{failures: []failure{{node: "b", check: "kubelet", from: 1, to: 99}}, removed: failure{node: "b", from: 5, to: 99}},
+			[]string{"kubelet: (cause kubelet 1-5 b=1-5 vanished)", "recovered []"},
+		},
+		"the agent restarts": {
+			story{failures: []failure{{node: "a", check: "cri", from: 1, to: 9}, {node: "a", check: "kubelet", from: 2, to: 10}}, restarts: []float64{4, 12}},
+			[]string{"cri: (cause cri 1-9 a=1-9) (group kubelet 2-10 a=2-10)", "recovered [kubelet cri]"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				if got := test.tell(t); !slices.Equal(got, test.want) {
+					t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(test.want, "\n"))
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,147 @@
+package history
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// result is the ongoing event of a result or of a silent node. It ends with each change of its status or fault.
+type result struct {
+	Event
+	sighting
+}
+
+// updateStatus notes since when the cluster has its status.
+func (r *record) updateStatus(o *observation) {
+	now := Event{Kind: cluster, Span: diagnosis.Span{Status: o.Status.Status}}
+	if r.cluster.From.IsZero() {
+		r.begin(&r.cluster, &now, o)
+	}
+	r.observe(&r.cluster, &now, o, resultKey{})
+}
+
+func (r *record) updateResults(o *observation) {
+	for i := range o.Nodes {
+		n := &o.Nodes[i]
+		if n.Up || n.AgeSeconds == nil { // nil: no data has arrived since this agent started
+			continue
+		}
+		r.updateResult(o, resultKey{node: n.Node, check: Silent}, &Event{
+			Span:  diagnosis.Span{Status: health.Unknown},
+			Since: o.now.Add(-time.Duration(*n.AgeSeconds * float64(time.Second))),
+			Kind:  Silent,
+			Nodes: []string{n.Node},
+			Check: Silent,
+			Text:  "no data arrives",
+		})
+	}
+	for i := range o.Problems {
+		p := &o.Problems[i]
+		if r.results[keyOf(p)] == nil && mayBeNothing(p, o.now) {
+			continue
+		}
+		r.updateResult(o, keyOf(p), &Event{
+			Span:    diagnosis.Span{Status: p.Status},
+			Since:   p.Start(),
+			Kind:    Result,
+			Nodes:   []string{p.Node},
+			Check:   p.Check,
+			Subject: p.Subject,
+			Fault:   string(p.Fault),
+			Form:    string(p.Form),
+			Text:    p.Reason,
+			Summary: p.Summary,
+			Log:     p.LastError(),
+		})
+	}
+	for key, known := range r.results {
+		r.followResult(o, key, known)
+	}
+}
+
+// mayBeNothing reports whether a result is unknown for a reason that passes.
+func mayBeNothing(p *diagnosis.Problem, now time.Time) bool {
+	isExpected := p.Followed != "" || now.Sub(p.Start()) < minUnknownAge
+	return p.Status == health.Unknown && isExpected
+}
+
+func (r *record) updateResult(o *observation, key resultKey, now *Event) {
+	if r.results[key] == nil {
+		r.results[key] = &result{}
+		r.begin(r.results[key], now, o)
+	}
+	r.observe(r.results[key], now, o, key)
+}
+
+// observe continues an event, or ends it and begins a new one if the result has another status or is another fault.
+func (r *record) observe(known *result, now *Event, o *observation, key resultKey) {
+	isSame := now.Status == known.Status && known.isOfFault(now.Fault, now.Form)
+	isWorse := now.Status != health.Unknown && now.Status.WorseThan(known.Status)
+	switch {
+	case isSame:
+		if known.takeNews(now) {
+			r.store(&known.Event)
+		}
+	case isWorse || o.now.Sub(known.lastSeen) >= settleTime:
+		r.end(&known.Event, known.lastSeen)
+		r.begin(known, now, o)
+	default:
+		return
+	}
+	known.see(o, key)
+}
+
+func (r *record) begin(known *result, now *Event, o *observation) {
+	known.Event = *now
+	known.From = r.nextKey(o.now)
+	r.store(&known.Event)
+}
+
+func (r *record) end(e *Event, to time.Time) {
+	e.To = to
+	e.LastKnown = time.Time{}
+	r.store(e)
+}
+
+// followResult ends the event of a result that is over, and marks one whose node is silent.
+func (r *record) followResult(o *observation, key resultKey, known *result) {
+	how := known.follow(o, key)
+	if how == recovered || how == vanished {
+		known.Vanished = how == vanished
+		r.end(&known.Event, known.end(how))
+		delete(r.results, key)
+		return
+	}
+	n := findNode(o.Nodes, key.node)
+	if isSilent := n != nil && !n.Up; how != settles {
+		r.setLastKnown(&known.Event, isSilent && how == unseen, known.lastSeen)
+	}
+}
+
+// setLastKnown notes whether an event may be over, and since when.
+func (r *record) setLastKnown(e *Event, mayBeOver bool, lastSeen time.Time) {
+	if mayBeOver == !e.LastKnown.IsZero() {
+		return
+	}
+	e.LastKnown = time.Time{}
+	if mayBeOver {
+		e.LastKnown = lastSeen
+	}
+	r.store(e)
+}
+
+func (r *record) restoreResults(events []Event, now time.Time) {
+	for _, e := range events {
+		known := result{Event: e, sighting: sighting{lastSeen: cmp.Or(e.LastKnown, now)}}
+		isOfNode := e.Kind == Result || e.Kind == Silent
+		switch {
+		case e.Kind == cluster:
+			r.cluster = known
+		case isOfNode && len(e.Nodes) == 1:
+			r.results[resultKey{e.Nodes[0], e.Check, e.Subject}] = &known
+		}
+	}
+}
