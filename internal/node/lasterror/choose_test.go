@@ -73,6 +73,7 @@ func TestChoice(t *testing.T) {
 		"information with a complaint":     {log: logged("I"+klog+"the cache is not in use", 9, 5)},
 		"warning without a complaint":      {log: logged("W"+klog+"slow request", 9, 5)},
 		"errors of a shutdown":             {log: logged("E"+klog+"context canceled", 9, 5)},
+		"a dial that was given up":         {log: logged("E"+klog+"failed to connect: dial tcp 127.0.0.1:2379: operation was canceled", 9, 5)},
 		"error before warning":             {log: logged(forbidden, 9, 5) + logged(cannotConnect, 3, 1), want: "forbidden"},
 		"new before habitual, on topics":   {log: logged(habit, 900) + logged(forbidden, 5) + logged(habit, 1), topic: "watch statistics", want: "forbidden"},
 		"errors of the start before":       {previous: logged(forbidden, 9, 5) + logged(started, 4), log: logged(started, 1)},

@@ -21,7 +21,7 @@ var (
 	// farewell matches what a program says while it ends, whatever the reason is.
 	farewell = regexp.MustCompile(`(?i)\b(?:shut(?:ting)? ?down|stopp(?:ing|ed)|closing|exiting|terminating)\b`)
 	// shutdownError matches errors that follow from a shutdown.
-	shutdownError = regexp.MustCompile(`(?i)context cancell?ed|shutting down|closed network connection|server (?:closed|stopped|has been stopped)|` +
+	shutdownError = regexp.MustCompile(`(?i)(?:context|operation was) cancell?ed|shutting down|closed network connection|server (?:closed|stopped|has been stopped)|` +
 		`received signal|signal: terminated|finished without leader elect`)
 	// stopSignal matches what a program logs when it is told to stop.
 	stopSignal = regexp.MustCompile(`(?i)(?:received|processing|caught) signal|signal received|\bsig(?:term|int)\b`)
