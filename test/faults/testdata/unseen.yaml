@@ -1,5 +1,5 @@
-# Faults of make test-reasons that were written, with their expectations, before the agents had seen them, and without
-# regard to what the agents know. The types fault and judge.Expectation explain the fields. Change an expectation only if it is not true.
+# Faults of make test-reasons that were written, with their expectations, without regard to what the agents
+# know. The types fault and judge.Expectation explain the fields. Change an expectation only if it is not true.
 
 - name: unseen-kubelet-reserves-too-much
   injected: the kubelet of node-1 is told to reserve 2048Gi of memory instead of 2048Mi
