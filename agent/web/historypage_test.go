@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
