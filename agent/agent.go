@@ -32,6 +32,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
 	"github.com/grapevine-mesh/grapevine/agent/remote"
 	"github.com/grapevine-mesh/grapevine/agent/schedule"
+	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
@@ -240,6 +241,7 @@ func (a *Agent) historyConfig() history.Config {
 	cfg := history.Config{
 		MaxSize:       a.cfg.HistoryMaxSize,
 		View:          a.currentView,
+		Fetch:         web.HistoryFetcher(a.mesh.DialNode),
 		ResultChanges: a.mesh.ResultChanges,
 		Status:        a.watch.Status,
 		Logger:        a.cfg.Logger,

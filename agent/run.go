@@ -101,6 +101,7 @@ func (a *Agent) webConfig(ctx context.Context) web.Config {
 		View:       a.currentViewForScrapes,
 		Diagnosis:  a.watch,
 		History:    a.history,
+		Piece:      a.history.Piece,
 		Gate:       a.gate,
 		DialKeeper: a.mesh.DialKeeper,
 		DialNode:   a.mesh.DialNode,

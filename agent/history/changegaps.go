@@ -21,8 +21,9 @@ const (
 // LacksChanges reports whether the event says that changes of its nodes are not known.
 func (e *Event) LacksChanges() bool { return e.Kind == Missing && e.Subject == changesSubject }
 
-// LacksEvents reports whether the event says that other events are missing, such as those of problems.
-func (e *Event) LacksEvents() bool { return e.Kind == Missing && !e.LacksChanges() }
+// LacksEvents reports whether the event says that other events are missing, such as those of problems, of a time
+// that was recorded.
+func (e *Event) LacksEvents() bool { return e.Kind == Missing && !e.LacksChanges() && !e.IsGap() }
 
 // changeGaps returns an event for each path that nodes cannot scan at present. These are not stored: when the
 // path is scanned again, its changes are recorded with their own times.

@@ -65,12 +65,16 @@ func renameDamaged(path string) (newPath string, err error) {
 	return newPath, nil
 }
 
-// ReadFile reads a file that no agent uses, like Read. If the file is damaged, it returns what can still be
-// read, and isPartial is true.
+// ReadFile reads a file that no agent uses, like Read, and names the gaps. If the file is damaged, it returns what
+// can still be read, and isPartial is true.
 func ReadFile(ctx context.Context, path string, q Query) (events []Event, isPartial bool, err error) {
+	q.withRuns = true
 	events, err = Read(ctx, path, q)
+	if err == nil {
+		return withGaps(events, &q), false, nil
+	}
 	if !isDamage(err) {
-		return events, false, err
+		return nil, false, err
 	}
 	directory, tempErr := os.MkdirTemp("", "grapevine-history-")
 	if tempErr != nil {
@@ -87,7 +91,7 @@ func ReadFile(ctx context.Context, path string, q Query) (events []Event, isPart
 		return nil, false, errors.Join(err, copyErr)
 	}
 	events, err = Read(ctx, readable.path, q)
-	return events, true, err
+	return withGaps(events, &q), true, err
 }
 
 // copyReadable copies the events before the first damaged page and those after the last one.

@@ -50,6 +50,8 @@ type Event struct {
 	Spans      []diagnosis.Span `json:"spans,omitempty"`       // when it had which status
 	Vanished   bool             `json:"vanished,omitempty"`    // no check has found it OK again: its node or check was removed, or it has got another name
 
+	RecordedBy string `json:"recorded_by,omitempty"` // the node that has seen it, if this one has fetched it
+
 	OtherLogs  []diagnosis.LastError `json:"other_logs,omitempty"`   // the errors of other nodes that differ from Log
 	MoreLogsOn []string              `json:"more_logs_on,omitempty"` // nodes with yet other errors, which are left out
 }

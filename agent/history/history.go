@@ -4,6 +4,7 @@ package history
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,8 +38,10 @@ type Config struct {
 	ResultChanges func() uint64           // returns another number when a result of any node has another status
 	Status        func() diagnosis.Status // has to pass each new status to Record
 	View          func() clusterview.View // for the changes of the nodes; nil: none are recorded
-	Logger        log.Logger
-	Registry      prometheus.Registerer
+	// Fetch calls Piece of another node. It needs View. Nil: this node has only what it has seen itself.
+	Fetch    func(ctx context.Context, node string, r Request) (Piece, error)
+	Logger   log.Logger
+	Registry prometheus.Registerer
 }
 
 // History follows the status of the cluster. Its methods may be called from several goroutines.
@@ -47,6 +50,8 @@ type History struct {
 	failures prometheus.Counter
 	file     *eventFile // used by Run and writeBatches, one after the other
 	queue    []Event    // to be written; only used by Run
+	run      run
+	pieces   chan *fetched // to be written
 	// recordedChanges has what each node has shared last; only used by Run.
 	recordedChanges map[string]sharedChanges
 	// readDamage is set when reading finds the file damaged. Writing may still succeed.
@@ -61,8 +66,9 @@ type History struct {
 // New returns a History. It opens no file.
 func New(cfg Config) *History {
 	return &History{
-		cfg:  cfg,
-		file: &eventFile{path: cfg.File, maxSize: cfg.MaxSize},
+		cfg:    cfg,
+		file:   &eventFile{path: cfg.File, maxSize: cfg.MaxSize},
+		pieces: make(chan *fetched),
 		failures: promauto.With(cfg.Registry).NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_history_write_failures_total",
 			Help: "Failed attempts to write the history. They are repeated until one succeeds.",
@@ -77,15 +83,13 @@ func (h *History) Run(ctx context.Context) {
 	batches := make(chan []Event)
 	var writer sync.WaitGroup
 	writer.Go(func() { h.writeBatches(ctx, batches) })
+	fetcher := h.startFetcher(ctx, &writer)
 
 	var recordedNews uint64
 	var due time.Time
-	run := newRun(time.Now())
 	for ctx.Err() == nil {
 		start := time.Now()
-		if run.isDue(start) {
-			h.queue = append(h.queue, run.eventUntil(start))
-		}
+		h.queue = append(h.queue, h.run.tick(start)...)
 		news := h.cfg.ResultChanges()
 		if news != recordedNews || !start.Before(due) {
 			status := h.cfg.Status()
@@ -98,28 +102,32 @@ func (h *History) Run(ctx context.Context) {
 			due = beat.Floor(start.Add(quietInterval))
 		}
 		h.queue = append(h.queue, h.takeChanged()...)
-		h.sendQueue(batches)
+		if queue := h.queue; h.sendQueue(batches) {
+			fetcher.note(queue)
+		}
 		wake.Wait(ctx, beat.After(newsInterval))
 	}
 
 	close(batches)
 	writer.Wait()
-	h.queue = append(append(h.queue, h.takeChanged()...), run.eventUntil(time.Now()))
+	h.queue = slices.Concat(h.queue, h.takeChanged(), h.run.end(time.Now()))
 	_ = h.file.write(h.queue) // there is no time for another attempt
 	h.file.close()
 }
 
 // sendQueue hands the queue to writeBatches, unless that is still writing. An empty one makes it replace a
 // damaged file.
-func (h *History) sendQueue(batches chan<- []Event) {
+func (h *History) sendQueue(batches chan<- []Event) (isSent bool) {
 	if len(h.queue) == 0 && !h.readDamage.Load() {
-		return
+		return false
 	}
 	select {
 	case batches <- h.queue:
 		h.queue = nil
+		return true
 	default:
 		h.trimQueue()
+		return false
 	}
 }
 
@@ -133,12 +141,20 @@ func (h *History) trimQueue() {
 	h.queue[0] = missingEvent(*since, time.Now(), queueOverflow)
 }
 
-// writeBatches writes batches of events until the channel is closed.
+// writeBatches writes batches of events, and fetched pieces, until the channel is closed.
 func (h *History) writeBatches(ctx context.Context, batches <-chan []Event) {
-	for batch := range batches {
-		h.writingSince.Store(new(time.Now()))
-		h.writeBatch(ctx, batch)
-		h.writingSince.Store(nil)
+	for {
+		select {
+		case piece := <-h.pieces:
+			piece.done <- h.file.writeFetched(piece)
+		case batch, isOpen := <-batches:
+			if !isOpen {
+				return
+			}
+			h.writingSince.Store(new(time.Now()))
+			h.writeBatch(ctx, batch)
+			h.writingSince.Store(nil)
+		}
 	}
 }
 

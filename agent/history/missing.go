@@ -15,6 +15,7 @@ const (
 	notStored     = "the disk of this node is full, fails or is slow, so events are not stored yet: ask another node"
 	queueOverflow = "events were dropped because this node could not store them in time: ask another node"
 	fileTooLarge  = "the oldest events were deleted to stay below --history.max-size"
+	notRecorded   = "no agent is known to have recorded this time"
 	fileDamaged   = "the file of this node was damaged, so events may be lost: ask another node"
 )
 

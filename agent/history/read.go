@@ -35,15 +35,22 @@ type Query struct {
 	Summary bool
 	// Changes selects only the changes of nodes.
 	Changes bool
+
+	withRuns     bool // also selects the times at which an agent ran
+	isOfAllKinds bool
 }
 
 // kinds returns the kinds of events that the query selects, as a JSON array.
 func (q *Query) kinds() string {
-	if q.Changes {
+	switch {
+	case q.isOfAllKinds:
+		return `["cause", "group", "result", "silent", "change", "running", "missing"]`
+	case q.Changes:
 		return `["change", "missing"]`
-	}
-	if q.Summary {
+	case q.Summary:
 		return `["cause", "group", "change", "running", "missing"]`
+	case q.withRuns:
+		return `["cause", "result", "silent", "running", "missing"]`
 	}
 	return `["cause", "result", "silent", "missing"]`
 }
@@ -64,15 +71,32 @@ func Read(ctx context.Context, path string, q Query) ([]Event, error) {
 	return events, nil
 }
 
-// Read reads from the file of h, like the function Read, and returns a JSON array. It also says if events wait
-// for the disk, and which changes the nodes cannot see.
+var errNotStored = errors.New("this agent stores no history")
+
+// Read reads from the file of h, like the function Read, and returns a JSON array. It also names the gaps, and says if
+// events wait for the disk, and which changes the nodes cannot see.
 func (h *History) Read(ctx context.Context, q Query) (json.RawMessage, error) {
+	q.withRuns = true
+	events, err := h.read(ctx, &q)
+	if err != nil {
+		return nil, err
+	}
+	events = withGaps(events, &q)
+	hasChanges := (q.Changes || q.Summary) && q.Check == ""
+	if hasChanges && h.cfg.View != nil {
+		events = append(events, changeGaps(h.cfg.View(), &q)...)
+	}
+	return encodeEvents(events)
+}
+
+// read adds to the stored events what only the running agent knows.
+func (h *History) read(ctx context.Context, q *Query) ([]Event, error) {
 	if h.cfg.File == "" {
-		return nil, errors.New("this agent stores no history")
+		return nil, errNotStored
 	}
 	writingSince := h.writingSince.Load()
 	isStalled := writingSince != nil && time.Since(*writingSince) > maxWriteTime
-	events, err := Read(ctx, h.cfg.File, q)
+	events, err := Read(ctx, h.cfg.File, *q)
 	if isDamage(err) {
 		h.readDamage.Store(true)
 		return nil, fmt.Errorf("%w; what is left can be read in some seconds", err)
@@ -83,11 +107,19 @@ func (h *History) Read(ctx context.Context, q Query) (json.RawMessage, error) {
 	if isStalled && cmp.Or(q.To, time.Now()).After(*writingSince) {
 		events = append(events, missingEvent(*writingSince, time.Now(), notStored))
 	}
-	hasChanges := (q.Changes || q.Summary) && q.Check == ""
-	if hasChanges && h.cfg.View != nil {
-		events = append(events, changeGaps(h.cfg.View(), &q)...)
+	if !q.Changes {
+		events = h.run.update(events, time.Now())
 	}
-	return encodeEvents(events)
+	return events, nil
+}
+
+// beginningOfNth returns when the nth event after a time began, or the zero time if there are fewer.
+func beginningOfNth(ctx context.Context, path string, after time.Time, n int) (time.Time, error) {
+	events, err := readEvents(ctx, path, `began = (SELECT began FROM event WHERE began > ? ORDER BY began LIMIT 1 OFFSET ?)`, after.UnixMicro(), n)
+	if len(events) == 0 {
+		return time.Time{}, err
+	}
+	return events[0].From, err
 }
 
 // encodeEvents encodes one event at a time. For a whole list, encoding/json keeps a buffer of up to twice its size.

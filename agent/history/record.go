@@ -97,7 +97,8 @@ func (h *History) RestoreBegan(problems []diagnosis.Problem) {
 func (h *History) restore() {
 	now := time.Now()
 	events, err := blocking.Try(func() ([]Event, error) {
-		return readEvents(context.Background(), h.cfg.File, `ended IS NULL OR ended >= ? AND event ->> 'kind' IN ('cause', 'group')`, now.Add(-annotatedTime).UnixMicro())
+		return readEvents(context.Background(), h.cfg.File, `ended IS NULL OR ended >= ? AND event ->> 'kind' IN ('cause', 'group') AND event ->> 'recorded_by' IS NULL`,
+			now.Add(-annotatedTime).UnixMicro())
 	}, nil)
 	if isDamage(err) {
 		h.readDamage.Store(true)

@@ -23,9 +23,14 @@ func TestRunningTimes(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 
-		run := newRun(begin)
-		if !run.isDue(begin) || run.eventUntil(begin).To.IsZero() || run.isDue(begin.Add(time.Minute)) || !run.isDue(begin.Add(RunningInterval)) {
-			t.Error("the file is not told regularly that the agent is running")
+		var r run
+		var stored []Event
+		for _, minute := range []time.Duration{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 20} { // frozen for 9 minutes
+			stored = append(stored, r.tick(begin.Add(minute*time.Minute))...)
+		}
+		want = []string{"running[]  ok 0s-0s", "running[]  ok 0s-10m0s", "running[]  ok 0s-11m0s", "running[]  ok 20m0s-20m0s"}
+		if got := describeEvents(begin, stored); !slices.Equal(got, want) {
+			t.Errorf("stored %q, want %q", got, want)
 		}
 	})
 }

@@ -33,6 +33,9 @@ func History(to screen.Screen, events []history.Event) string {
 	if to.Width > 0 && len(sections) > 0 {
 		sections = append(sections, to.Wrap("Times are in UTC. To see all details, add | less to the command.", "")+"\n")
 	}
+	if len(sections) == 0 {
+		sections = append(sections, "Nothing is recorded as wrong.\n")
+	}
 	for _, omission := range history.Omissions(events) {
 		sections = append(sections, to.Wrap(omission, "")+"\n")
 	}

@@ -19,6 +19,9 @@ func (s *server) routesForNodes() *http.ServeMux {
 	mux.HandleFunc("/", s.passedOn)
 	mux.Handle("GET "+reportRoute, make(slots, maxReports).apply(s.report))
 	mux.Handle("GET "+networkRoute, make(slots, 1).apply(s.networkForNodes))
+	if s.Piece != nil {
+		mux.Handle("GET "+pieceRoute, make(slots, maxHistories).apply(newCompressor()(http.HandlerFunc(s.piece))))
+	}
 	if s.Gate != nil {
 		mux.HandleFunc("GET "+stateRoute, s.ownState)
 	}

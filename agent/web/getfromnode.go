@@ -29,6 +29,15 @@ var answerLimits = sharedcall.Limits{MaxAge: maxAnswerAge, MaxKeys: maxAnswers}
 
 // getFromNode requests a path of routesForNodes from another node, and decodes its JSON.
 func getFromNode(ctx context.Context, dial func(context.Context) (net.Conn, error), path string, answer any) error {
+	err := getLimited(ctx, dial, path, maxAnswerSize, answer)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("it has not answered within %v", askTimeout)
+	}
+	return err
+}
+
+// getLimited is like getFromNode, for an answer of at most size bytes.
+func getLimited(ctx context.Context, dial func(context.Context) (net.Conn, error), path string, size int64, answer any) error {
 	client := http.Client{Transport: &http.Transport{
 		// The context that the Transport gives does not end with the request.
 		DialContext:       func(context.Context, string, string) (net.Conn, error) { return dial(ctx) },
@@ -39,9 +48,6 @@ func getFromNode(ctx context.Context, dial func(context.Context) (net.Conn, erro
 		return err
 	}
 	response, err := client.Do(request)
-	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("it has not answered within %v", askTimeout)
-	}
 	if err != nil {
 		return err
 	}
@@ -49,5 +55,5 @@ func getFromNode(ctx context.Context, dial func(context.Context) (net.Conn, erro
 	if response.StatusCode != http.StatusOK {
 		return errors.New("its version of Grapevine does not report them")
 	}
-	return json.NewDecoder(limited.NewReader(response.Body, maxAnswerSize)).Decode(answer)
+	return json.NewDecoder(limited.NewReader(response.Body, size)).Decode(answer)
 }

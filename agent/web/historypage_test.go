@@ -42,7 +42,7 @@ func TestHistoryPage(t *testing.T) {
 		},
 		{
 			"30 days", "?since=30d",
-			[]string{"6 causes in 30 days", "Cluster DNS does not answer 6 nodes Dec 13 11:02 23 min (2×)", "Nothing is recorded from Dec 10 10:00 to 15:00 UTC, when its agent did not run"},
+			[]string{"6 causes in 30 days", "Cluster DNS does not answer 6 nodes Dec 13 11:02 23 min (2×)", "No agent is known to have recorded Dec 10 10:00 to 15:00 UTC"},
 			"No cause",
 		},
 		{"a node", "?since=30d&node=cp-1", []string{"Causes on cp-1,", "3 causes", "cp-1 is unreachable"}, "node-3 is unreachable"},

@@ -51,6 +51,8 @@ type Config struct {
 	Diagnosis Diagnosis
 	History   History // nil: there is none
 	Gate      Gate    // nil: there is none
+	// Piece returns a part of the history for another node. Nil: there is none.
+	Piece func(context.Context, history.Request) (history.Piece, error)
 	// DialKeeper connects to a node that has the metrics of all nodes. Scrapes are
 	// passed on to it while View is not complete. Nil: there is no such node.
 	DialKeeper func(context.Context) (net.Conn, error)

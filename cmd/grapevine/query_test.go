@@ -60,13 +60,15 @@ func TestStatusExitCodes(t *testing.T) {
 func TestHistory(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.db")
 	ctx, cancel := context.WithCancel(t.Context())
+	var h *history.History
 	readStatusOnce := func() diagnosis.Status {
 		cancel()
 		s := incidentStatus(health.Critical)
 		s.Time = time.Now()
+		h.Record(&s)
 		return s
 	}
-	h := history.New(history.Config{
+	h = history.New(history.Config{
 		File:          file,
 		MaxSize:       1e6,
 		ResultChanges: func() uint64 { return 0 },
@@ -78,7 +80,7 @@ func TestHistory(t *testing.T) {
 		t.Errorf("exit code %d, stderr %q", code, stderr)
 	}
 	const lastLine = "  ongoing  critical  disk   n2     disk /var/lib/etcd takes 2 s to fsync; etcd recommends less than 0.01 s\n"
-	if !strings.HasPrefix(fromFile, "CAUSES\n") || !strings.HasSuffix(fromFile, lastLine) {
+	if !strings.HasPrefix(fromFile, "CAUSES\n") || !strings.Contains(fromFile, lastLine+"\nIncomplete from ") {
 		t.Errorf("printed\n%s", fromFile)
 	}
 	events, err := h.Read(t.Context(), history.Query{Since: time.Hour})

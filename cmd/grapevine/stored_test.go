@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,8 @@ var ignoreNewFields = cmp.FilterPath(func(path cmp.Path) bool {
 	return isField && !old.IsValid()
 }, cmp.Ignore())
 
+func isGap(event any) bool { return event.(map[string]any)["subject"] == "record" }
+
 // The history of a released version has the same events and changes as in that version's own output.
 func TestReleasedHistory(t *testing.T) {
 	for command, output := range map[string]string{"history": "api-history.json", "changes": "changes.json"} {
@@ -45,7 +48,8 @@ func TestReleasedHistory(t *testing.T) {
 					t.Errorf("exit code %d, stderr %q", code, stderr)
 				}
 				want := parseJSON(t, v.Read(t, output))
-				if diff := cmp.Diff(want, parseJSON(t, []byte(stdout)), ignoreNewFields); diff != "" {
+				got := slices.DeleteFunc(parseJSON(t, []byte(stdout)).([]any), isGap)
+				if diff := cmp.Diff(want, any(got), ignoreNewFields); diff != "" {
 					t.Errorf("(-released +now):\n%s", diff)
 				}
 			})

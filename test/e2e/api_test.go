@@ -52,7 +52,7 @@ func TestAPI(t *testing.T) {
 	})
 	poll.Until(t, "the history has a cause", func(ctx context.Context) error {
 		events, err := requestJSON[[]history.Event](ctx, asked.URL+"/api/v1/history")
-		if err == nil && len(events) < 2 {
+		if err == nil && len(events) < 3 { // the first is the time before the start
 			return fmt.Errorf("it has %+v", events)
 		}
 		return err

@@ -149,7 +149,7 @@ func TestHelm(t *testing.T) {
 		t.Errorf("during the upgrade: %s", out)
 	}
 	for _, check := range []string{"mesh", "host-network"} {
-		if out, _ := grapevine(t, "history", "--url="+agents[0].URL, "--check="+check); !strings.Contains(out, "Nothing was wrong") {
+		if out, _ := grapevine(t, "history", "--url="+agents[0].URL, "--check="+check); !strings.HasPrefix(out, "Nothing ") {
 			t.Errorf("during the upgrade: %s", out)
 		}
 	}

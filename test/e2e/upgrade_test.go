@@ -309,5 +309,6 @@ func (a *upgradedAgent) readStatus(ctx context.Context) (diagnosis.Status, error
 }
 
 func (a *upgradedAgent) readHistory(ctx context.Context) ([]history.Event, error) {
-	return requestJSON[[]history.Event](ctx, a.URL+"/api/v1/history?since=24h")
+	events, err := requestJSON[[]history.Event](ctx, a.URL+"/api/v1/history?since=24h")
+	return slices.DeleteFunc(events, func(e history.Event) bool { return e.IsGap() }), err
 }

@@ -277,7 +277,7 @@ func (w *watch) readHistory() map[string][]history.Event {
 		if err := json.Unmarshal([]byte(text), &stored); err != nil {
 			w.Fatal(err)
 		}
-		events[a.Name] = stored
+		events[a.Name] = slices.DeleteFunc(stored, func(e history.Event) bool { return e.IsGap() })
 	}
 	return events
 }

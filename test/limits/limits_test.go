@@ -54,6 +54,7 @@ var constants = map[string][]string{
 	"results of a node that are not OK":                               {"mesh/frame.MaxProblems", "mesh/frame.MaxText"},
 	"certificates in a chain":                                         {"mesh/credentials.maxChain", "mesh/credentials.maxRSABits"},
 	"response of an agent to a command":                               {"cmd/grapevine.maxResponse"},
+	"one piece of the history for another node":                       {"agent/history.pieceEvents", "agent/history.fetchTimeout"},
 	"one answer of the history":                                       {"agent/history.maxReadEvents", "agent/history.maxReadBytes"},
 	"connections to the web interface, and requests at the same time": {"agent/web.maxConnections", "agent/web.maxHeader", "agent/web.readTimeout"},
 	"responses that wait for slow clients":                            {"agent/web.maxScrapeMemory", "agent/web.maxHeldMemory", "agent/web.minResources"},

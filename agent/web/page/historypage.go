@@ -20,7 +20,7 @@ type historyPage struct {
 	Causes    []pastCause
 	Others    []history.Problem // those at times without a cause
 	Changes   []history.Event   // of the nodes
-	Gaps      []timeRange       // when nothing was recorded, because the agent did not run
+	Gaps      []timeRange       // of which no record is known
 	Omissions []string          // which events are missing for other reasons
 
 	UnknownChanges []string // which changes the nodes cannot see
@@ -35,7 +35,7 @@ func newHistoryPage(r timeRange, node, check string, events pastEvents, now time
 	h := &historyPage{timeRange: r, Node: node, Check: check, now: now}
 	h.month = events.selectAbout(node, check)
 	h.show(h.month.selectDuring(r))
-	h.monthGaps = events.gaps(now)
+	h.monthGaps = events.gaps(r, now)
 	for _, gap := range h.monthGaps {
 		if gap.overlaps(r) {
 			h.Gaps = append(h.Gaps, gap)
@@ -79,7 +79,7 @@ func (h *historyPage) Headline() string {
 // Worst is the worst status in the time.
 func (h *historyPage) Worst() health.Status {
 	worst := health.OK
-	if len(h.Omissions) > 0 {
+	if len(h.Omissions)+len(h.Gaps) > 0 {
 		worst = health.Unknown
 	}
 	for i := range h.Causes {

@@ -45,23 +45,23 @@ func TestProblemOfSilentNode(t *testing.T) {
 	}
 }
 
-// An agent that was just installed does not know the days before, and one that restarts knows almost all.
+// Only a time that has a record is called healthy.
 func TestGaps(t *testing.T) {
-	run := func(from, to time.Duration) history.Event {
-		return history.Event{Kind: history.Running, Span: diagnosis.Span{From: noon.Add(from), To: noon.Add(to)}}
-	}
-	other := history.Event{Kind: history.Cause, Span: diagnosis.Span{From: noon.Add(-9 * time.Hour)}}
-	for name, tc := range map[string]struct {
-		events pastEvents
-		want   int
+	const day = 24 * time.Hour
+	events := pastEvents{{Kind: history.Missing, Subject: "record", Span: diagnosis.Span{From: noon.Add(-9 * day), To: noon.Add(-8 * day)}}}
+	for _, tc := range []struct {
+		name     string
+		from, to time.Duration
+		want     string
 	}{
-		"installed today":                      {pastEvents{run(-8*time.Hour, 0)}, 1},
-		"upgraded from a version without runs": {pastEvents{other, run(-8*time.Hour, 0)}, 0},
-		"restarted":                            {pastEvents{other, run(-8*time.Hour, -time.Hour), run(-time.Hour+time.Minute, 0)}, 0},
-		"stopped for half an hour":             {pastEvents{other, run(-8*time.Hour, -time.Hour), run(-30*time.Minute, 0)}, 1},
+		{"recorded", -day, 0, "ok: Nothing was wrong"},
+		{"partly recorded", -10 * day, 0, "unknown: Nothing is recorded as wrong"},
+		{"deleted", -40 * day, -35 * day, "unknown: Nothing is recorded as wrong"},
+		{"tomorrow", day, 2 * day, "unknown: Nothing is recorded as wrong"},
 	} {
-		if got := tc.events.gaps(noon); len(got) != tc.want {
-			t.Errorf("%s: %v, want %d", name, got, tc.want)
+		h := newHistoryPage(timeRange{From: noon.Add(tc.from), To: noon.Add(tc.to)}, "", "", events, noon)
+		if got := h.Worst().String() + ": " + h.Headline(); got != tc.want {
+			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (h *historyPage) text(recordedBy string) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s\n%s UTC, as %s has recorded it\n", text.Clip(h.Headline(), maxTextCell), h.Describe(), recordedBy)
 	for _, gap := range h.Gaps {
-		fmt.Fprintf(b, "Nothing is recorded from %s UTC, when its agent did not run\n", gap.Describe())
+		fmt.Fprintf(b, "No agent is known to have recorded %s UTC\n", gap.Describe())
 	}
 	for _, omission := range slices.Concat(h.Omissions, h.UnknownChanges) {
 		fmt.Fprintln(b, omission)

@@ -41,30 +41,32 @@ func (events pastEvents) omissions() (ofChanges, others []string) {
 		sentence := history.Omissions(events[i : i+1])
 		if events[i].LacksChanges() {
 			ofChanges = append(ofChanges, sentence...)
-		} else {
+		} else if events[i].LacksEvents() {
 			others = append(others, sentence...)
 		}
 	}
 	return ofChanges, others
 }
 
-// gaps returns the times for which there is no record.
-func (events pastEvents) gaps(now time.Time) (gaps []timeRange) {
-	const minGap = history.RunningInterval + time.Minute // a shorter one may be a restart
-	var recorded time.Time                               // the end of the record so far
-	// Changes may be older than the record, because nodes share those of the last day.
-	first := slices.IndexFunc(events, func(e history.Event) bool { return e.Kind != history.Change })
-	for i, e := range events {
-		if e.Kind != history.Running {
-			continue
+// gaps returns the times for which there is no record. The events do not tell of the parts of r that are before
+// the last 30 days, or in the future.
+func (events pastEvents) gaps(r timeRange, now time.Time) (gaps []timeRange) {
+	oldest := now.Add(-history.Retention)
+	if oldest.Sub(r.From) > time.Hour {
+		gaps = append(gaps, timeRange{From: r.From, To: oldest})
+	}
+	for i := range events {
+		e := &events[i]
+		switch last := len(gaps) - 1; {
+		case !e.IsGap():
+		case last >= 0 && e.From.Sub(gaps[last].To) < time.Minute: // pages have no seconds
+			gaps[last].To = e.To
+		default:
+			gaps = append(gaps, timeRange{From: e.From, To: e.To})
 		}
-		if recorded.IsZero() && i == first { // with older events, the file is from a version that did not store when it ran
-			recorded = now.Add(-history.Retention)
-		}
-		if !recorded.IsZero() && e.From.Sub(recorded) > minGap {
-			gaps = append(gaps, timeRange{From: recorded, To: e.From})
-		}
-		recorded = e.To
+	}
+	if r.From.After(now) {
+		gaps = append(gaps, r)
 	}
 	return gaps
 }

@@ -1,0 +1,189 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// splitSuffix makes the ID of another incident.
+const splitSuffix = "+"
+
+// union joins fetched events with stored ones, so that each problem and each incident is there once. Until the cut the
+// other node is right, because this one did not see the problem. After it this node is.
+type union struct {
+	*fetched
+	rows  []*row
+	byKey map[eventKey][]*row // without the new ones
+
+	links    map[string][]link // by fetched incident
+	goesOn   map[string]bool   // the fetched incidents that were not over at the cut
+	renamed  map[string]string // stored incidents that are part of another one
+	earliest time.Time         // no event of these has ended earlier
+}
+
+// link says that a fetched event is the same as a stored one.
+type link struct {
+	incident string
+	isLive   bool // the recorder may still use the ID
+	isCause  bool
+}
+
+func newUnion(piece *fetched, stored []*row) *union {
+	u := &union{
+		fetched: piece,
+		rows:    stored,
+		byKey:   map[eventKey][]*row{},
+		links:   map[string][]link{},
+		goesOn:  map[string]bool{},
+		renamed: map[string]string{},
+	}
+	for _, r := range stored {
+		u.byKey[r.counterpartKey()] = append(u.byKey[r.counterpartKey()], r)
+	}
+	for i := range piece.events {
+		if e := &piece.events[i]; !e.endedBefore(piece.cut) {
+			u.goesOn[e.Incident] = true
+		}
+	}
+	for _, e := range piece.events {
+		u.add(e, stored)
+	}
+	u.joinIncidents()
+	return u
+}
+
+func (u *union) add(e Event, stored []*row) {
+	same := slices.DeleteFunc(slices.Clone(u.byKey[e.counterpartKey()]), func(r *row) bool {
+		isCauseOnBothSides := u.kind == ofSilence && e.Kind == Cause && r.Kind == Cause
+		isSamePlace := isCauseOnBothSides || r.sharesNodeWith(&e)
+		return r.isRemoved || !isSamePlace || !r.isSameAs(&e)
+	})
+	switch {
+	case e.isRun():
+		u.addRecordedTime(e)
+	case e.Kind == Change:
+		if len(u.byKey[e.counterpartKey()]) == 0 && u.kind != ofEnds {
+			u.rows = append(u.rows, &row{Event: e, isChanged: true})
+		}
+	case u.kind == ofSilence && e.isAboutSilence(): // each side of a partition has recorded it, as the silence of the other
+		for _, r := range stored {
+			if r.isAboutSilence() && r.overlaps(&e) {
+				u.link(&e, r)
+			}
+		}
+	case u.isWanted(&e, same):
+		e.restrictTo(&u.scope)
+		u.join(e, same)
+	default:
+		for _, r := range same {
+			u.link(&e, r)
+		}
+	}
+}
+
+func (u *union) addRecordedTime(e Event) {
+	if u.kind != ofGap {
+		return
+	}
+	for _, r := range within([]Range{{From: e.From, To: e.To}}, u.during) {
+		e.From = r.From
+		e.To = r.To
+		u.rows = append(u.rows, &row{Event: e, isChanged: true})
+	}
+}
+
+// isWanted reports whether the other node knows better about an event.
+func (u *union) isWanted(e *Event, same []*row) bool {
+	switch u.kind {
+	case ofEnds:
+		return slices.ContainsFunc(same, func(r *row) bool { return !r.isOwn() && r.isOngoing() })
+	case ofSilence:
+		return slices.ContainsFunc(e.Nodes, u.has) && e.From.Before(u.cut)
+	default:
+		return e.From.Before(u.cut) // this node records later ones itself, but may not have stored them yet
+	}
+}
+
+// join adds a fetched event. same are the stored ones that it overlaps, the oldest first.
+func (u *union) join(e Event, same []*row) {
+	for _, r := range same {
+		u.link(&e, r)
+		isPartlySeen := slices.ContainsFunc(r.Nodes, func(node string) bool { return !u.has(node) })
+		bothGoOn := r.isOngoing() && e.isOngoing()
+		continuesHere := r.isOwn() && (r.outlasts(u.cut) || bothGoOn)
+		switch {
+		case r.tellsAllOf(&e):
+			r.isRest = false
+			return
+		case isPartlySeen:
+			r.addOtherNodes(&e, &u.scope)
+			r.isChanged = true
+			return
+		case !continuesHere:
+			e.absorb(&r.Event)
+			r.isRemoved = true
+		case e.endedBefore(u.cut): // it has ended and come back while this node did not see it
+			rest := r.Event
+			e.takeBeginning(&rest, e.Start())
+			r.beginAt(u.cut)
+			r.isRest = true
+			r.isChanged = true
+			if r.Incident != "" && !u.goesOn[e.Incident] {
+				r.Incident += splitSuffix
+				r.isSplit = true
+			}
+		default:
+			r.cut = latest(u.cut, earlier(r.From, e.End()))
+			r.continueFrom(&e, r.cut)
+			r.isRest = false
+			r.isChanged = true
+			return
+		}
+	}
+	u.rows = append(u.rows, &row{Event: e, isChanged: true})
+}
+
+func (u *union) link(e *Event, r *row) {
+	if e.Incident != "" && r.Incident != "" {
+		isLive := r.isOwn() && !r.endedBefore(u.cut)
+		u.links[e.Incident] = append(u.links[e.Incident], link{incident: r.Incident, isLive: isLive, isCause: r.Kind == Cause})
+		u.earliest = earlier(u.earliest, r.Start().Add(-time.Hour))
+	}
+}
+
+// joinIncidents gives each fetched incident the ID that it has here. If it has several, one replaces those that
+// are no longer in use.
+func (u *union) joinIncidents() {
+	ids := map[string]string{}
+	live := map[string]bool{}
+	for fetchedID, links := range u.links {
+		ids[fetchedID] = slices.MaxFunc(links, func(a, b link) int { return cmp.Compare(a.weight(), b.weight()) }).incident
+		for _, l := range links {
+			live[l.incident] = live[l.incident] || l.isLive
+		}
+	}
+	for fetchedID, links := range u.links {
+		for _, l := range links {
+			if l.incident != ids[fetchedID] && !live[l.incident] {
+				u.renamed[l.incident] = ids[fetchedID]
+			}
+		}
+	}
+	for _, r := range u.rows {
+		if r.began == 0 {
+			r.Incident = cmp.Or(ids[r.Incident], r.Incident)
+		}
+		r.Incident = cmp.Or(u.renamed[r.Incident], r.Incident)
+	}
+}
+
+func (l link) weight() (weight int) {
+	if l.isLive {
+		weight += 2
+	}
+	if l.isCause {
+		weight++
+	}
+	return weight
+}
