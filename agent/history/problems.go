@@ -144,7 +144,7 @@ func (r *record) join(a, b string) string {
 }
 
 // incidentID returns the ID of an incident whose first problem has this key. IDs sort by age.
-func incidentID(key time.Time) string { return key.UTC().Format("20060102T150405.000000") }
+func incidentID(key time.Time) string { return key.UTC().Format("2006-01-02T15:04:05.000000Z") }
 
 // updateFindings returns the problems that have the findings of a group. It begins the incident if that is empty.
 func (r *record) updateFindings(o *observation, g *diagnosis.Group, incident *string) (problems []*problem) {
