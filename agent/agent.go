@@ -32,6 +32,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
 	"github.com/grapevine-mesh/grapevine/agent/remote"
 	"github.com/grapevine-mesh/grapevine/agent/schedule"
+	"github.com/grapevine-mesh/grapevine/agent/silence"
 	"github.com/grapevine-mesh/grapevine/agent/web"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -68,6 +69,7 @@ type Agent struct {
 	history    *history.History
 	inventory  *inventory.Tracker
 	blamedLogs *blamedlog.Reader
+	silences   *silence.Book
 	alerts     *alertmanager.Sender
 	webhooks   *webhook.Sender
 	reporter   *kubernetes.Reporter
@@ -192,6 +194,10 @@ func (a *Agent) createParts() {
 
 	a.watch = diagnosis.NewWatch(diagnosis.New(collectors.Faults()), a.currentView, a.cfg.Mesh.Cluster, a.cfg.Version)
 	a.watch.DisabledChecks = a.schedule.DisabledChecks
+	a.silences = silence.New(silence.Config{
+		File: filepath.Join(a.cfg.StoragePath, "silences.json"), View: a.mesh.View, FactChanges: a.mesh.ResultChanges, Logger: a.cfg.Logger,
+	})
+	a.watch.Silences = a.silences.Active
 	a.inventory = inventory.New(inventory.Config{
 		Files: a.cfg.Paths, File: filepath.Join(a.cfg.StoragePath, "inventory.json"), Logger: a.cfg.Logger, StopTimeout: stopTimeout / 2,
 		Onsets: a.watch.Onsets, Elsewhere: func(subject string) []string { return change.ContentsElsewhere(a.mesh.View(), subject) },

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -58,6 +59,7 @@ func (a *Agent) publish(ctx context.Context) {
 		case <-a.schedule.Changed():
 		case <-a.webhooks.Changed():
 		case <-a.inventory.Changed():
+		case <-a.silences.Changed():
 		case <-a.mesh.PublishNow():
 			a.schedule.RunSoon("mesh")
 		}
@@ -81,7 +83,7 @@ func (a *Agent) publishOnce() error {
 		Schema:  schema,
 		Values:  values,
 		Results: a.schedule.Results(),
-		Facts:   append(a.schedule.Facts(), a.blamedLogs.Facts()...),
+		Facts:   slices.Concat(a.schedule.Facts(), a.blamedLogs.Facts(), a.silences.Facts()),
 	}
 	if installation := a.installation.Load(); installation != nil {
 		snapshot.Facts = append(snapshot.Facts, *installation...)

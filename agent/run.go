@@ -70,6 +70,7 @@ func (a *Agent) startParts(ctx context.Context, group *errgroup.Group, hangups <
 			return nil
 		})
 	}
+	start(a.silences.Run)
 	start(a.alerts.Run)
 	start(a.webhooks.Run)
 	start(a.remote.Run)
@@ -113,6 +114,7 @@ func (a *Agent) webConfig(ctx context.Context) web.Config {
 		Ready:      a.ready,
 		Reload:     a.Reload,
 		Forget:     a.mesh.Forget,
+		Silences:   a.silences,
 		SendTest:   a.sendTestMessage,
 		Logger:     a.cfg.Logger,
 		Registry:   a.local,

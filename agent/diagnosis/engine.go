@@ -86,6 +86,7 @@ func (e *Engine) diagnose(s *Status, hintsOf func(*Group) Hints) {
 		}
 	}
 	s.restoreHistories(histories)
+	s.markSilenced()
 }
 
 // addNumbers puts into the text how many nodes are lost.

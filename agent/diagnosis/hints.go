@@ -72,7 +72,8 @@ func (d DifferenceHint) Text() string {
 func (h Hints) Count() int { return len(h.Changes) + len(h.Differences) }
 
 // roots returns the groups that follow from no other one.
-func (s *Status) roots() (roots []*Group) {
+// Roots returns the causes and the unexplained problems.
+func (s *Status) Roots() (roots []*Group) {
 	for i := range s.Causes {
 		roots = append(roots, &s.Causes[i].Group)
 	}
@@ -85,7 +86,7 @@ func (s *Status) roots() (roots []*Group) {
 // savedHints returns the hints of a saved incident by ID. It does not have the facts to find them again.
 func (s *Status) savedHints() map[string]Hints {
 	hints := map[string]Hints{}
-	for _, g := range s.roots() {
+	for _, g := range s.Roots() {
 		if g.Hints.Count() > 0 {
 			hints[g.ID] = g.Hints
 		}

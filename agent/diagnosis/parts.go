@@ -12,7 +12,7 @@ import (
 
 // Groups returns the causes and the unexplained groups, each followed by its effects.
 func (s *Status) Groups() (all []*Group) {
-	for _, g := range s.roots() {
+	for _, g := range s.Roots() {
 		all = append(all, g.WithEffects()...)
 	}
 	return all

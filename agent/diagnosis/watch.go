@@ -19,6 +19,8 @@ const maxStatusAge = 900 * time.Millisecond
 // Watch diagnoses a living cluster, when it is asked. Its methods may be called
 // from several goroutines.
 type Watch struct {
+	// Silences returns the silences that are in effect; may be nil.
+	Silences func() []Silence
 	// DisabledChecks returns the checks that do not run on this node; may be nil.
 	DisabledChecks func() []string
 	// RestoreBegan corrects when problems began: agents forget that when they restart; may be nil.
@@ -54,12 +56,17 @@ func (w *Watch) Gather() ([]*dto.MetricFamily, error) { return w.metrics.Gather(
 func (w *Watch) Status() Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if time.Since(w.latest.Time).Abs() > maxStatusAge {
+	var silences []Silence
+	if w.Silences != nil {
+		silences = w.Silences()
+	}
+	if time.Since(w.latest.Time).Abs() > maxStatusAge || !slices.Equal(silences, w.latest.Silences) {
 		view := w.view()
 		earlier := w.latest.Causes
 		w.latest = Observe(view)
 		w.latest.Cluster = w.cluster
 		w.latest.Version = w.version
+		w.latest.Silences = silences
 		if w.DisabledChecks != nil {
 			w.latest.Off = w.DisabledChecks()
 		}
@@ -109,11 +116,15 @@ func (*Watch) Describe(ch chan<- *prometheus.Desc) {
 	ch <- causeDesc
 	ch <- effectsDesc
 	ch <- unexplainedDesc
+	ch <- causeSilencedDesc
+	ch <- unexplainedSilencedDesc
+	ch <- unknownSilencedDesc
 }
 
 // Collect implements prometheus.Collector.
 func (w *Watch) Collect(ch chan<- prometheus.Metric) {
 	status := w.Status()
+	status.collectSilenced(ch)
 	for i := range status.Causes {
 		c := &status.Causes[i]
 		for _, node := range c.NodesToCheck() {
@@ -149,7 +160,7 @@ func (c *Cause) NodesToCheck() []string {
 	if isSharedService || c.ClusterWide {
 		return []string{""}
 	}
-	return nodes[:min(maxNodes, len(nodes))]
+	return c.silencedLast(nodes)[:min(maxNodes, len(nodes))]
 }
 
 func countResults(groups []Group) (n int) {

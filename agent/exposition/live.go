@@ -47,7 +47,7 @@ var liveGauges = []liveGauge{
 
 // isLive reports whether only the answering node may have a family of that name.
 func isLive(name string) bool {
-	return strings.HasPrefix(name, "grapevine_cause") || name == "grapevine_unexplained" ||
+	return strings.HasPrefix(name, "grapevine_cause") || strings.HasPrefix(name, "grapevine_unexplained") || name == "grapevine_unknown_silenced" ||
 		slices.ContainsFunc(liveGauges, func(g liveGauge) bool { return g.name == name })
 }
 

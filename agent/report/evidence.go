@@ -28,6 +28,9 @@ func EvidenceLines(to screen.Screen, indent string, evidence []diagnosis.Evidenc
 // addEvidence adds what says why a group fails, below its headline. The best line stays longest on a short screen:
 // an error, or else the details, which then have the answer of the program.
 func (w *statusWriter) addEvidence(g *diagnosis.Group, heading *block) {
+	if len(g.Silences) > 0 {
+		w.add(reason, heading, silenceLines(w.Screen, "", g.Silences))
+	}
 	lines := g.Evidence()
 	hasDetailsAsReason := g.LongDetails() != "" && g.Log == nil
 	for i, e := range lines {

@@ -171,5 +171,5 @@ func nodesLine(s *diagnosis.Status) string {
 	if len(s.Nodes) > 1 && len(s.Partition.Reached) == 1 {
 		line += "; it reaches no other agent"
 	}
-	return line + "."
+	return line + "." + silenceCount(s)
 }

@@ -53,6 +53,10 @@ func (w *statusWriter) addTable(t table) {
 		if i == leading {
 			t.priority = detail
 		}
+		isBelowHeadline := t.needs != nil || w.isInHeadline(r.Group)
+		if !isBelowHeadline { // which has the silences
+			lines[i] += silenceLines(w.Screen, "  ", r.Silences)
+		}
 		previous = w.add(t.priority, previous, lines[i])
 		if !t.hasAdvice {
 			continue

@@ -74,6 +74,8 @@ type Config struct {
 	Reload func() error
 	// Forget makes all nodes remove one that is gone for good, or returns why not.
 	Forget func(node string) error
+	// Silences adds and ends silences.
+	Silences Silences
 	// SendTest sends a test message to all receivers of notifications, or returns why not.
 	SendTest func(context.Context) ([]alert.Delivery, error)
 
@@ -182,6 +184,8 @@ func (s *server) routes() *http.ServeMux {
 	handle("GET /-/ready", s.ready)
 	handle("POST /-/reload", localOnly(s.reload))
 	handle("POST "+ForgetPath, localOnly(s.forget))
+	handle("POST "+SilencePath, localOnly(s.addSilence))
+	handle("DELETE "+SilencePath, localOnly(s.endSilence))
 	handle("POST "+TestMessagePath, localOnly(s.testMessage))
 	handle("GET /{$}", s.askOthersFirst(readPageRequest, limited(s.statusPage)))
 	handle("GET "+networkRoute, s.askOthersFirst(readNetworkRequest, limited(s.networkPage)))

@@ -67,6 +67,35 @@ tests:
         expr: count(ALERTS{alertname="GrapevineWatchdog", cluster="well"})
         exp_samples: [{value: 1}]
 
+  - name: A silence stops the alert for its cause and node, until it ends
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_cause{cluster="a", cause="cri", node="n1", status="critical"}', values: '1x150'}
+      - {series: 'grapevine_cause{cluster="a", cause="cri", node="n2", status="critical"}', values: '1x150'}
+      - {series: 'grapevine_cause{cluster="b", cause="cri", node="n1", status="critical"}', values: '1x150'}
+      - {series: 'grapevine_cause_silenced{cluster="a", cause="cri", node="n1"}', values: '1x70 stale'}
+      - {series: 'grapevine_cause{cluster="a", cause="dns", status="warning"}', values: '1x150'}
+      - {series: 'grapevine_cause_silenced{cluster="a", cause="dns"}', values: '1x70 stale'}
+      - {series: 'grapevine_unexplained{cluster="a", check="link", status="warning"}', values: '2x150'}
+      - {series: 'grapevine_unexplained_silenced{cluster="a", check="link", status="warning"}', values: '1x70 stale'}
+      - {series: 'grapevine_check_status{cluster="a", node="n3", check="disk", subject="/"}', values: '3x150'}
+      - {series: 'grapevine_unknown_silenced{cluster="a", node="n3", check="disk"}', values: '1x70 stale'}
+    promql_expr_test:
+      - eval_time: 70m
+        expr: &places 'count by (cluster, alertname, node) (ALERTS{alertstate="firing", severity!="none"})'
+        exp_samples:
+          - {labels: '{cluster="a", alertname="GrapevineCause", node="n2"}', value: 1}
+          - {labels: '{cluster="b", alertname="GrapevineCause", node="n1"}', value: 1}
+      - eval_time: 140m
+        expr: *places
+        exp_samples:
+          - {labels: '{cluster="a", alertname="GrapevineCause", node="n1"}', value: 1}
+          - {labels: '{cluster="a", alertname="GrapevineCause", node="n2"}', value: 1}
+          - {labels: '{cluster="b", alertname="GrapevineCause", node="n1"}', value: 1}
+          - {labels: '{cluster="a", alertname="GrapevineCause"}', value: 1}
+          - {labels: '{cluster="a", alertname="GrapevineCheckFailing"}', value: 1}
+          - {labels: '{cluster="a", alertname="GrapevineCheckNotRunning", node="n3"}', value: 1}
+
   - name: Without any data only GrapevineAbsent fires
     promql_expr_test:
       - eval_time: 10m

@@ -47,6 +47,7 @@ the whole cluster on any of them.
 		runbookCommand(),
 		membersCommand(),
 		checkCommand(),
+		silenceCommand(),
 		forgetCommand(),
 		testMessageCommand(),
 		keygenCommand(),

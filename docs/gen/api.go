@@ -77,8 +77,10 @@ Other paths:
 | ` + "`GET /measurements?node=NAME`" + ` | the measurements that ` + "`grapevine status NODE`" + ` shows: a JSON list of check, subject and text |
 | ` + "`GET /-/healthy`" + ` | 200 while the agent runs |
 | ` + "`GET /-/ready`" + ` | 200 when the agent can answer for the cluster, otherwise 503 |
-| ` + "`POST /-/reload`" + ` | reads the configuration again. Only allowed on the node itself, like the next two |
+| ` + "`POST /-/reload`" + ` | reads the configuration again. Only allowed on the node itself, like the following ones |
 | ` + "`POST /-/forget?node=NAME`" + ` | removes a node that is gone for good |
+| ` + "`POST /-/silence?what=NAME&for=2h&reason=TEXT`" + ` | adds a [silence](notifications.md#silence-a-problem), or answers 409 with the reason; ` + "`node=NAME`" + ` is optional. The status lists all silences |
+| ` + "`DELETE /-/silence?what=NAME`" + ` | ends the silences of that name; with ` + "`node=NAME`" + `, only that of one node |
 | ` + "`POST /-/test-message`" + ` | sends a [test message](notifications.md#send-a-test-message), and lists what each receiver has answered |
 `)
 	version, err := newestVersion()

@@ -44,6 +44,9 @@ const (
 	FailedNodeFact    FactName = "failed-node"         // by name: a FailedNode
 )
 
+// Silence is a silence that this node shares for the whole cluster, by its ID: JSON that package silence writes and reads.
+const Silence FactName = "silence"
+
 // DeletedInService is true if the Node of this host was deleted while it was not cordoned.
 const DeletedInService FactName = "deleted-in-service"
 

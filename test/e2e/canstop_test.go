@@ -50,6 +50,11 @@ func TestCanStop(t *testing.T) {
 	if err := etcd.Members[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
+	for _, what := range [][]string{{"etcd"}, {"all", "--node=cp-2"}} { // a silence changes no answer
+		if _, code := grapevine(t, append([]string{"silence", "--reason=test", "--url", worker.URL}, what...)...); code != 0 {
+			t.Fatalf("exit code %d for the silence of %s", code, what)
+		}
+	}
 	expectStatus("/can-stop?node=cp-1", "503 Service Unavailable: NO: cp-1")
 	awaitYes("cp-2")
 	awaitMetric(0)

@@ -25,7 +25,7 @@ var constants = map[string][]string{
 	"kubeconfig":                            {"internal/kube.maxKubeconfig"},
 	"saved incident":                        {"cmd/grapevine.maxSavedStatus"},
 	"manifests and other files of the node": {"internal/node/nodefiles.maxFileSize"},
-	"`inventory.json`, `lastgood.json`, `mesh.json`, `services.json`, `webhooks.json`": {"internal/base/limited.StateFile"},
+	"`inventory.json`, `lastgood.json`, `mesh.json`, `services.json`, `silences.json`, `webhooks.json`": {"internal/base/limited.StateFile"},
 	"`damage.json`": {"collectors/kernel.maxDamageFile"},
 	"`*.prom`":      {"collectors/textfile.maxFiles", "collectors/textfile.maxSize", "collectors/textfile.maxSeries", "collectors/textfile.maxNames"},
 	"custom checks": {"collectors/custom.maxChecks"},
@@ -63,7 +63,8 @@ var constants = map[string][]string{
 	"large requests without a response":                               {"agent/web.maxLargeRequests", "agent/web.largeRequest"},
 	"pages and histories that are prepared at the same time":          {"agent/web.maxRenderings", "agent/web.maxHistories"},
 	"requests of the status page to another node":                     {"agent/web.maxAnswerSize", "agent/web.askTimeout", "agent/web.maxAnswerAge", "agent/web.maxQuestions"},
-	"open status pages":                                               {"agent/web.maxOpenPages"},
+	"silences":          {"agent/silence.maxActive", "agent/silence.maxEntries", "agent/silence.maxDays", "agent/silence.maxReason"},
+	"open status pages": {"agent/web.maxOpenPages"},
 }
 
 func TestTableHasTheLimitsOfTheCode(t *testing.T) {

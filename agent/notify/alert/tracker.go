@@ -35,6 +35,8 @@ type Episode struct {
 	Cause     *diagnosis.Cause `json:"-"` // as it was last seen; nil if this process has never seen it
 	IsPresent bool             `json:"-"`
 	SeenAt    time.Time        `json:"-"` // when the cause was last present, or may have been
+	// IsSilenced keeps the episode from being due. It does not end it.
+	IsSilenced bool `json:"-"`
 
 	dueAt      time.Time
 	wasDue     bool
@@ -56,11 +58,13 @@ func (e *Episode) severity() health.Status {
 }
 
 // IsDue reports whether the cause has lasted long enough for a notification, without an interruption.
-func (e *Episode) IsDue(now time.Time) bool { return e.IsPresent && !now.Before(e.dueAt) }
+func (e *Episode) IsDue(now time.Time) bool {
+	return e.IsPresent && !e.IsSilenced && !now.Before(e.dueAt)
+}
 
 // IsFiring reports whether the episode is due, or was due and has not ended, as when a deeper cause has replaced it.
 func (e *Episode) IsFiring(now time.Time) bool {
-	goesOn := e.wasDue && e.stillLasts
+	goesOn := e.wasDue && e.stillLasts && !e.IsSilenced
 	return goesOn || e.IsDue(now)
 }
 
@@ -79,20 +83,23 @@ type Tracker map[ID]*Episode
 func (t Tracker) Update(status *diagnosis.Status, from Origin, now time.Time) {
 	presentIDs := map[ID]bool{}
 	presentPlaces := map[Place]bool{}
+	silencedPlaces := map[Place]bool{} // nobody is told of a replacement there, so the episode that they know goes on
 	for i := range status.Causes {
 		c := &status.Causes[i]
 		for _, node := range c.NodesToCheck() {
 			e := t.observe(c, New(c, node, from), now)
 			presentIDs[e.ID] = true
 			presentPlaces[e.Place()] = true
+			silencedPlaces[e.Place()] = c.IsSilencedOn(node)
 		}
 	}
 	for id, e := range t {
 		e.IsPresent = presentIDs[id]
-		e.isReplaced = !e.IsPresent && presentPlaces[e.Place()]
+		e.IsSilenced = silencedPlaces[e.Place()] || status.IsSilenced(e.Cause, e.Place().Node)
+		e.isReplaced = !e.IsPresent && presentPlaces[e.Place()] && !e.IsSilenced
 		e.wasDue = e.wasDue || e.IsDue(now)
 		e.stillLasts = !e.IsPresent && !e.isReplaced && status.StillLasts(diagnosis.Place{ID: e.CauseID, Node: e.Place().Node}, e.severity())
-		if e.IsPresent || e.stillLasts || !isVisible(status, e.Place().Node) {
+		if e.IsPresent || silencedPlaces[e.Place()] || e.stillLasts || !isVisible(status, e.Place().Node) {
 			e.SeenAt = now
 		}
 	}
@@ -133,7 +140,7 @@ func isVisible(status *diagnosis.Status, node string) bool {
 func (t Tracker) NextDue(lastUpdate time.Time) <-chan time.Time {
 	var waits []time.Duration
 	for _, e := range t {
-		if e.IsPresent && !e.IsDue(lastUpdate) {
+		if e.IsPresent && lastUpdate.Before(e.dueAt) {
 			waits = append(waits, e.dueAt.Sub(lastUpdate))
 		}
 	}

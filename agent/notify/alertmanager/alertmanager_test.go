@@ -103,6 +103,31 @@ func (f *fakeAlertmanager) RoundTrip(r *http.Request) (*http.Response, error) {
 	return httptest.NewRecorder().Result(), nil
 }
 
+func TestSilencedAlertIsNotSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &testCluster{}
+		c.set("a", health.Critical)
+		var silences []diagnosis.Silence
+		watch := c.newWatch("a")
+		watch.Silences = func() []diagnosis.Silence { return silences }
+		s := New(Config{})
+		for _, step := range []struct {
+			silenced string
+			isSent   bool
+		}{{"dns", true}, {"cri", false}, {"kubelet", true}} {
+			silences = []diagnosis.Silence{{What: step.silenced}}
+			sent := 0
+			for range 12 {
+				time.Sleep(alert.Interval)
+				sent += len(s.update(watch.Status(), time.Now()))
+			}
+			if (sent > 0) != step.isSent {
+				t.Errorf("%d alerts were sent for cri while %s was silenced", sent, step.silenced)
+			}
+		}
+	})
+}
+
 // Three nodes send each alert, and others take their place when they cannot.
 func TestSenders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -90,13 +90,13 @@ func isChecked(condition corev1.NodeConditionType, off []string) bool {
 // findings are the nodes on which something is wrong, and what it is.
 type findings map[string]map[corev1.NodeConditionType]*diagnosis.Group
 
-// add keeps the first group for each condition: the diagnosis has what is most important first.
+// add keeps the first group for each condition that is not silenced: the diagnosis has what is most important first.
 func (f findings) add(nodes []string, condition corev1.NodeConditionType, g *diagnosis.Group) {
 	for _, node := range nodes {
 		if f[node] == nil {
 			f[node] = map[corev1.NodeConditionType]*diagnosis.Group{}
 		}
-		if f[node][condition] == nil {
+		if first := f[node][condition]; first == nil || first.IsSilencedOn(node) {
 			f[node][condition] = g
 		}
 	}
@@ -127,13 +127,17 @@ func findUnclear(s *diagnosis.Status) findings {
 	return found
 }
 
-// add adds what was found on the answering node, unless that could harm the cluster.
+// add adds what was found on the answering node, unless that could harm the cluster. What is silenced is left out,
+// because True would be wrong.
 func (v verdicts) add(s *diagnosis.Status, found findings, status corev1.ConditionStatus) {
 	if !mayReport(s, found) {
 		status = withheld
 	}
 	for condition, g := range found[s.Node] {
 		v[condition] = verdict{status: status, reason: camelCase(g.Fault()), message: describe(g, s.Node)}
+		if g.IsSilencedOn(s.Node) {
+			v[condition] = verdict{status: withheld}
+		}
 	}
 }
 

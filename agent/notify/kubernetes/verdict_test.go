@@ -75,6 +75,9 @@ func TestOnlyTheGuiltyNode(t *testing.T) {
 			s.Problems = []diagnosis.Problem{{Node: "worker-2", Result: health.Result{Check: "kernel", Fault: name, Form: form, Subject: subject, Status: status, Since: s.Time}}}
 		}
 	}
+	withSilence := func(what, node string) func(*diagnosis.Status) {
+		return func(s *diagnosis.Status) { s.Silences = []diagnosis.Silence{{What: what, Node: node}} }
+	}
 	const workers = "recorded-10-containerd-hangs"
 	for _, test := range []struct {
 		name, status string
@@ -89,6 +92,8 @@ func TestOnlyTheGuiltyNode(t *testing.T) {
 		{"an API server that hangs", "recorded-05-apiserver-hangs", nil, ""},
 		{"a partition", "partition", nil, ""},
 		{"containerd hangs", "recorded-10-containerd-hangs", nil, "worker-2 ContainerRuntimeReady False Cri"},
+		{"containerd hangs, and is silenced", workers, withSilence("cri", ""), "worker-2 ContainerRuntimeReady"},
+		{"containerd hangs, and another node is silenced", workers, withSilence("all", "worker-1"), "worker-2 ContainerRuntimeReady False Cri"},
 		{"the kubelet is dead, as Kubernetes knows", "recorded-09-kubelet-killed", nil, ""},
 		{"connections fail between two nodes", "recorded-21-pod-network-cut", nil, ""},
 		{"large packets to one node vanish", "recorded-mtu-black-hole", nil, "node-1 NetworkingReady False Mtu"},

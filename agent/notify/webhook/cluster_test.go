@@ -39,6 +39,7 @@ type testCluster struct {
 	sides    string                      // groups of nodes that reach each other, such as "abc def"
 	problems map[string]health.Status    // by node
 	since    map[string]time.Time        // by node
+	silences []diagnosis.Silence
 
 	refuse   func(sender string) error // what happens to a message instead of an answer; nil: it is accepted
 	messages []string                  // that were accepted, such as "b: firing a"; those of one moment are sorted
@@ -69,6 +70,11 @@ func newTestCluster(t *testing.T) *testCluster {
 func (c *testCluster) start(node string) {
 	defer time.Sleep(100 * time.Millisecond)
 	watch := diagnosis.NewWatch(diagnosis.New([]*fault.Kind{{Name: "cri"}}), func() clusterview.View { return c.view(node) }, "", "")
+	watch.Silences = func() []diagnosis.Silence {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.silences
+	}
 	registry := prometheus.NewRegistry()
 	s := New(Config{
 		Targets: []Target{{URL: &url.URL{Scheme: "http", Host: "bridge", Path: "/hooks/token-1234", User: url.UserPassword("user", "pass")}}},
@@ -144,6 +150,16 @@ func (c *testCluster) set(nodes string, status health.Status, wait time.Duration
 	}
 	c.mu.Unlock()
 	time.Sleep(wait)
+}
+
+// silence silences the container runtime of these nodes, and of no others.
+func (c *testCluster) silence(nodes string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.silences = nil
+	for node := range strings.SplitSeq(nodes, "") {
+		c.silences = append(c.silences, diagnosis.Silence{What: "cri", Node: node})
+	}
 }
 
 func (c *testCluster) setSides(sides string, wait time.Duration) {

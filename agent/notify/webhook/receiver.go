@@ -140,6 +140,9 @@ func (r *receiver) selectNews(alerts []*alert.Episode, now time.Time) (news []al
 	needsRepeat := false
 	for _, a := range alerts {
 		told := r.told[a.ID]
+		if a.IsSilenced && !told.needsMessage() {
+			continue
+		}
 		hasEnded := !told.isOpen() && !a.IsPresent
 		isAbsent := hasEnded || a.IsOver(told.absence(), now)
 		if told.needsMessage() || a.IsPresent {

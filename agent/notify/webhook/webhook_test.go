@@ -64,6 +64,42 @@ func TestMessages(t *testing.T) {
 			c.set("a", ok, 10*time.Minute)
 		}, "e: firing a, e: firing a a(resolved), e: resolved a"},
 
+		{"a cause begins and ends during a silence", func(c *testCluster) {
+			c.silence("a")
+			c.set("a", critical, 10*time.Minute)
+			c.set("a", ok, 10*time.Minute)
+		}, ""},
+		{"a cause outlasts its silence", func(c *testCluster) {
+			c.silence("a")
+			c.set("a", critical, 10*time.Minute)
+			c.silence("")
+			time.Sleep(11 * time.Second)
+		}, "e: firing a"},
+		{"a silence neither resolves nor repeats what was sent", func(c *testCluster) {
+			c.set("a", critical, 10*time.Minute)
+			c.silence("a")
+			time.Sleep(time.Hour)
+			c.silence("")
+			time.Sleep(time.Hour)
+		}, "e: firing a"},
+		{"a warning that was sent becomes critical during a silence, and all agents restart", func(c *testCluster) {
+			c.set("a", health.Warning, 10*time.Minute)
+			c.silence("a")
+			c.set("a", critical, time.Hour)
+			c.restartAll()
+			time.Sleep(time.Hour)
+		}, "e: firing a"},
+		{"a cause that was sent ends during a silence", func(c *testCluster) {
+			c.set("a", critical, 10*time.Minute)
+			c.silence("a")
+			c.set("a", ok, 10*time.Minute)
+		}, "e: firing a, e: resolved a"},
+		{"a cause is silenced on one of its nodes", func(c *testCluster) {
+			c.silence("a")
+			c.set("ac", critical, 10*time.Minute)
+			c.set("c", ok, 10*time.Minute)
+		}, "e: firing c, e: resolved c"},
+
 		{"the sender stops and returns", func(c *testCluster) {
 			c.set("a", critical, 5*time.Minute)
 			c.stop("e")

@@ -27,6 +27,8 @@ spec:
             max by (cluster, cause, check, subject, node, summary) (
               label_replace(grapevine_cause{status="critical"}, "node", "$1", "exported_node", "(.+)")
             ) == 1
+              unless on (cluster, cause, node)
+            label_replace(grapevine_cause_silenced, "node", "$1", "exported_node", "(.+)")
           for: 30s
           keep_firing_for: 2m # while the agent that is scraped restarts
           labels:
@@ -45,6 +47,8 @@ spec:
             max by (cluster, cause, check, subject, node, summary) (
               label_replace(grapevine_cause{status="warning"}, "node", "$1", "exported_node", "(.+)")
             ) == 1
+              unless on (cluster, cause, node)
+            label_replace(grapevine_cause_silenced, "node", "$1", "exported_node", "(.+)")
           for: 5m
           keep_firing_for: 2m
           labels:
@@ -56,7 +60,10 @@ spec:
         - alert: GrapevineCheckFailing
           expr: |-
             max by (cluster, check, severity) (
-              label_replace(grapevine_unexplained{status=~"critical|warning"}, "severity", "$1", "status", "(.+)")
+              label_replace(
+                grapevine_unexplained{status=~"critical|warning"} unless on (cluster, check, status) grapevine_unexplained_silenced,
+                "severity", "$1", "status", "(.+)"
+              )
             ) > 0
           for: 15m
           annotations:
@@ -75,6 +82,8 @@ spec:
             ) == 3
               unless on (cluster, node)
             label_replace(grapevine_node_maintenance, "node", "$1", "exported_node", "(.+)") == 1
+              unless on (cluster, node, check)
+            label_replace(grapevine_unknown_silenced, "node", "$1", "exported_node", "(.+)")
           for: 1h
           labels:
             severity: warning
