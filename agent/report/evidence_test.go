@@ -50,7 +50,7 @@ Error:     swap is on (in kubelet.service on b)
 		},
 		"node": {
 			ResultsTextFor(&diagnosis.Status{Causes: []diagnosis.Cause{{Group: g}}, Problems: []diagnosis.Problem{onB}}, nil, to),
-			"connection refused\n" + evidence + "\nSINCE",
+			"connection refused\n" + evidence + "On a and b",
 		},
 		"node without a cause": {
 			ResultsTextFor(&diagnosis.Status{Problems: []diagnosis.Problem{onB}}, nil, to), "\n  Error:     swap is on (in kubelet.service on b)\n",

@@ -2,6 +2,7 @@ package report_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,6 +78,28 @@ func TestNothingIsShownOutOfContext(t *testing.T) {
 		for shown, needed := range needs {
 			if strings.Contains(text, shown) && !strings.Contains(text, needed) {
 				t.Fatalf("%d rows: %s without %s:\n%s", height, shown, needed, text)
+			}
+		}
+	}
+}
+
+// At every height, the notice is there if and only if more is missing than what is not covered.
+func TestNoticeOfOmissionIsTrue(t *testing.T) {
+	s := newIncident(2, 2)
+	s.Coverage.Text = "Not covered: etcd."
+	s.Problems = []diagnosis.Problem{{Result: health.Result{Reason: "<first>"}}, {Result: health.Result{Reason: "<second>"}}}
+	measured := []report.Measurement{{Text: "<usage>"}, {Text: "<latency>"}}
+	for name, write := range map[string]func(screen.Screen) string{
+		"cluster": func(to screen.Screen) string { return report.TextFor(s, to) },
+		"node":    func(to screen.Screen) string { return report.ResultsTextFor(s, measured, to) },
+	} {
+		whole := strings.Replace(write(screen.Screen{Width: 80}), s.Coverage.Text, "", 1)
+		for height := 2; height < 150; height++ {
+			text := write(screen.Screen{Width: 80, Height: height})
+			isMissing := func(line string) bool { return !strings.Contains(text, line) }
+			isIncomplete := slices.ContainsFunc(strings.Split(whole, "\n"), isMissing)
+			if strings.Contains(text, "| less") != isIncomplete || strings.Count(text, "\n") >= height {
+				t.Fatalf("%s, %d rows:\n%s", name, height, text)
 			}
 		}
 	}

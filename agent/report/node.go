@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,53 +16,86 @@ type Measurement struct {
 	Text    string `json:"text"` // such as "usage 84 % (limit 85 %)"
 }
 
-// ResultsText returns the evidence of the causes that concern a node, and its problems as its checks report them,
+// ResultsText returns the causes that concern a node with what to do, and its problems as its checks report them,
 // including ignored ones. It is for pipes and files.
 func ResultsText(s *diagnosis.Status) string { return ResultsTextFor(s, nil, screen.Screen{}) }
 
-// ResultsTextFor is ResultsText for a screen, followed by measurements. It omits the last rows if they do not fit.
+// ResultsTextFor returns as much of ResultsText and of the measurements as fits on a screen.
 func ResultsTextFor(s *diagnosis.Status, measured []Measurement, to screen.Screen) string {
+	w := statusWriter{layout: layout{Screen: to}, status: s}
 	problems := slices.Concat(s.Problems, s.Ignored)
-	var b strings.Builder
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		headline := strings.TrimSuffix(n.Node+": "+n.Reason, ": ")
-		b.WriteString(to.Wrap(label(to, n.Status)+printable(headline), "") + "\n")
+		lines := w.line("", label(to, n.Status)+printable(strings.TrimSuffix(n.Node+": "+n.Reason, ": ")))
 		if !n.Up && len(problems) > 0 {
-			b.WriteString("These are its last known results.\n")
+			lines += "These are its last known results.\n"
 		}
+		w.add(essential, nil, lines)
+	}
+	if len(s.Causes) > 0 {
+		w.add(essential, nil, "\n")
 	}
 	var shown []diagnosis.Evidence
 	for i := range s.Causes {
-		c := &s.Causes[i]
-		if evidence := c.Evidence(); len(evidence) > 0 {
-			b.WriteString("\n" + causeHeadline(to, c) + EvidenceLines(to, "", evidence))
-			shown = append(shown, evidence...)
+		w.addCause(&s.Causes[i])
+		shown = append(shown, s.Causes[i].Evidence()...)
+	}
+	unknown, _ := s.SplitUnexplained()
+	for i := range unknown {
+		w.addUnexplained(&unknown[i])
+		shown = append(shown, unknown[i].Evidence()...)
+	}
+	w.addProblems(problems, shown)
+	w.addMeasurements(measured)
+	return w.finish("")
+}
+
+// addUnexplained adds a problem without a known cause, with what to do.
+func (w *statusWriter) addUnexplained(g *diagnosis.Group) {
+	lines := w.line("  ", w.Status(g.Status, "NO CAUSE KNOWN:")+" "+headline(w.Screen, g)) + EvidenceLines(w.Screen, "", g.Evidence())
+	if g.Remedy != "" {
+		lines += w.line("", printable(g.Remedy))
+	}
+	lines += w.line("", "More: grapevine runbook "+printable(cmp.Or(g.Runbook, g.Check)))
+	w.add(otherProblem, nil, "\n"+lines)
+}
+
+// addProblems adds a row for each problem, and its error unless that is among the evidence above.
+func (w *statusWriter) addProblems(problems []diagnosis.Problem, shown []diagnosis.Evidence) {
+	var cells screen.Table
+	cells.Add("SINCE", "STATUS", "CHECK", "SUBJECT", "REASON")
+	for _, p := range problems {
+		status := w.Status(p.Status, p.Status.String())
+		cells.Add(w.status.Clock(p.Start()), status, printable(p.Check), printable(p.Subject), printable(p.Reason))
+	}
+	rows := cells.Rows(w.Screen)
+	for i := range problems {
+		if logged := problems[i].LastError(); !logged.IsAmong(shown) {
+			rows[i+1] += EvidenceLines(w.Screen, "  ", logged.Evidence())
 		}
 	}
-	if len(problems) > 0 {
-		var cells screen.Table
-		cells.Add("SINCE", "STATUS", "CHECK", "SUBJECT", "REASON")
-		for _, p := range problems {
-			status := to.Status(p.Status, p.Status.String())
-			cells.Add(s.Clock(p.Start()), status, printable(p.Check), printable(p.Subject), printable(p.Reason))
-		}
-		rows := cells.Rows(to)
-		b.WriteString("\n" + rows[0])
-		for i := range problems {
-			b.WriteString(rows[i+1])
-			if logged := problems[i].LastError(); !logged.IsAmong(shown) {
-				b.WriteString(EvidenceLines(to, "  ", logged.Evidence()))
-			}
-		}
+	if len(problems) > 0 && len(w.causes) > 0 { // a cause speaks of "the problems below", and means its effects
+		rows[0] = "PROBLEMS ON " + printable(problems[0].Node) + ", WHATEVER THEIR CAUSE\n" + rows[0]
 	}
-	if len(measured) > 0 {
-		var cells screen.Table
-		cells.Add("CHECK", "SUBJECT", "MEASURED")
-		for _, m := range measured {
-			cells.Add(printable(m.Check), printable(m.Subject), printable(m.Text))
-		}
-		b.WriteString("\n" + cells.Layout(to))
+	w.addRows(rows, nextCause, otherProblem)
+}
+
+func (w *statusWriter) addMeasurements(measured []Measurement) {
+	var cells screen.Table
+	cells.Add("CHECK", "SUBJECT", "MEASURED")
+	for _, m := range measured {
+		cells.Add(printable(m.Check), printable(m.Subject), printable(m.Text))
 	}
-	return to.Cut(b.String(), notAll)
+	w.addRows(cells.Rows(w.Screen), detail, detail)
+}
+
+// addRows adds a table that begins with its header, unless it has no other row. A short screen omits its last rows.
+func (w *statusWriter) addRows(rows []string, ofFirst, ofOthers priority) {
+	if len(rows) < 2 {
+		return
+	}
+	previous := w.add(ofFirst, nil, "\n"+rows[0]+rows[1])
+	for _, row := range rows[2:] {
+		previous = w.add(ofOthers, previous, row)
+	}
 }

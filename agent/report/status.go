@@ -41,13 +41,7 @@ func TextFor(s *diagnosis.Status, to screen.Screen) string {
 		w.add(detail, nil, "\n"+w.line("  ", printable(s.Coverage.Text))).isOptional = true
 	}
 
-	footer := w.line("", printable(nodesLine(s)))
-	rows := to.Height - height(footer) - 2 // the empty line above the footer, and the prompt
-	if !w.fit(rows) {
-		w.fit(rows - height(w.line("", notAll)))
-		footer = w.line("", w.omission()) + footer
-	}
-	return to.Cut(w.text()+"\n"+footer, notAll)
+	return w.finish(w.line("", printable(nodesLine(s))))
 }
 
 // statusWriter turns a status into blocks.
@@ -55,6 +49,24 @@ type statusWriter struct {
 	layout
 	status *diagnosis.Status
 	causes []*block // the heading of each cause
+}
+
+// finish returns the blocks that fit on the screen, and below them the footer, which may be empty.
+func (w *statusWriter) finish(footer string) string {
+	rows := w.Height - 1 // one is for the prompt
+	if !w.fit(rows - height(paragraph(footer))) {
+		w.fit(rows - height(paragraph(w.line("", notAll)+footer)))
+		footer = w.line("", w.omission()) + footer
+	}
+	return w.Cut(w.text()+paragraph(footer), notAll)
+}
+
+// paragraph puts an empty line above lines, if there are any.
+func paragraph(lines string) string {
+	if lines == "" {
+		return ""
+	}
+	return "\n" + lines
 }
 
 // omission says that the text is incomplete, and whether causes are missing.
