@@ -2,10 +2,12 @@ package browser
 
 import (
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -22,9 +24,10 @@ func (tab Tab) expect(expression, want string) {
 // brokenWords lists the flags, and the numbers with units, that are on more than one line.
 const brokenWords = `(() => {
 	const broken = [];
-	const texts = document.createTreeWalker(document.querySelector("#answer"), NodeFilter.SHOW_TEXT);
+	const texts = document.createTreeWalker(document.querySelector("#answer") ?? document.querySelector("main"), NodeFilter.SHOW_TEXT);
 	while (texts.nextNode()) {
-		for (const match of texts.currentNode.data.matchAll(/--[a-z]+|\d (s|min|KiB)\b/g)) {
+		for (const match of texts.currentNode.data.matchAll(/--[a-z]+|-quota-bytes|\d (s|min|KiB)\b/g)) {
+			if (texts.currentNode.parentElement.closest(".spoken")) continue;
 			const range = new Range();
 			range.setStart(texts.currentNode, match.index);
 			range.setEnd(texts.currentNode, match.index + match[0].length);
@@ -49,7 +52,29 @@ func TestLineBreaksOnPhones(t *testing.T) {
 	for width := int64(320); width <= 430; width += 10 {
 		page.Do(chromedp.EmulateViewport(width, 800))
 		page.expect(brokenWords, "")
-		page.expect(`document.documentElement.scrollWidth <= innerWidth`, "true")
+		page.expect(`document.documentElement.scrollWidth <= innerWidth || "too wide at " + innerWidth`, "true")
+	}
+}
+
+// Flags stay whole in each part of the history, and the navigation fits at each width.
+func TestLineBreaksOfHistory(t *testing.T) {
+	page := Open(t)
+	a := &agent{address: "127.0.0.1:0"}
+	a.show(t, "recorded")
+	const words = "flag provided but not defined: -quota-bytes, and then -quota-bytes=8589934592 or -quota-bytes"
+	logged := &diagnosis.LastError{LogLine: health.LogLine{Source: "/var/log/etcd.log", Text: words}, Node: "cp-1"}
+	for i, kind := range []string{history.Change, history.Cause, history.Group} {
+		from := a.Status().Time.Add(time.Duration(i-4) * time.Hour)
+		span := diagnosis.Span{Status: health.Critical, From: from, To: from.Add(10 * time.Minute)}
+		a.past = append(a.past, history.Event{Span: span, Kind: kind, Check: "etcd", Nodes: []string{"cp-1"}, Text: words, Log: logged})
+	}
+	defer a.start(t)()
+	page.Do(chromedp.Navigate("http://" + a.address + "/history"))
+	page.expect(`[".cause", ".past", ".listing"].every((part) => document.querySelector(part).innerText.includes("-quota-bytes"))`, "true")
+	for _, width := range []int64{320, 340, 360, 375, 390, 410, 430, 770, 910, 1190} {
+		page.Do(chromedp.EmulateViewport(width, 800))
+		page.expect(brokenWords, "")
+		page.expect(`document.documentElement.scrollWidth <= innerWidth || "too wide at " + innerWidth`, "true")
 	}
 }
 

@@ -32,13 +32,17 @@ type agent struct {
 	prometheus.Gatherer
 	status  atomic.Pointer[diagnosis.Status]
 	cluster *webtest.Cluster // shown instead of the saved status, if it is set
+	past    []history.Event  // shown instead of the saved history, if it is set
 	address string
 }
 
-// savedHistory always returns the events of a file in agent/web/testdata.
-type savedHistory struct{}
+// savedHistory always returns its events, or else those of a file in agent/web/testdata.
+type savedHistory struct{ events []history.Event }
 
-func (savedHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
+func (h savedHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
+	if h.events != nil {
+		return json.Marshal(h.events)
+	}
 	return os.ReadFile("../../agent/web/testdata/history.json")
 }
 
@@ -70,7 +74,7 @@ func (a *agent) start(t *testing.T) (stop func()) {
 	a.Gatherer = registry
 	cfg := web.Config{
 		Node:      "node-3",
-		History:   savedHistory{},
+		History:   savedHistory{a.past},
 		View:      func() clusterview.View { return clusterview.View{} },
 		Diagnosis: a,
 		Local:     registry,

@@ -48,3 +48,37 @@ func TestPagesShowErrorsChangesAndSetupAsText(t *testing.T) {
 		t.Errorf("the text lacks the change:\n%s", got)
 	}
 }
+
+func TestHistoryAsTextHasTheEvidence(t *testing.T) {
+	span := diagnosis.Span{Status: health.Critical, From: noon.Add(-30 * time.Minute), To: noon.Add(-20 * time.Minute)}
+	logged := &diagnosis.LastError{LogLine: health.LogLine{Source: "etcd.log", Text: "flag provided but not defined: -quota-bytes"}, Node: "a"}
+	asked := Request{View: HistoryView, Query: history.Query{From: noon.Add(-time.Hour), To: noon}}
+	for _, kind := range []string{history.Cause, history.Group} {
+		event := history.Event{Span: span, Kind: kind, Check: "etcd", Nodes: []string{"a"}, Text: "etcd is down", Log: logged}
+		got := Text(asked, Input{Status: diagnosis.Status{Time: noon}, Past: []history.Event{event}})
+		if !strings.HasSuffix(got, "etcd is down  a\n  Error:     flag provided but not defined: -quota-bytes (in etcd.log on a)\n") {
+			t.Errorf("%s:\n%s", kind, got)
+		}
+	}
+}
+
+// The navigation leads to the changes also if there are none. A page about one check has left them out.
+func TestNavigationLeadsToChangesAndDifferences(t *testing.T) {
+	for check, hasChanges := range map[string]bool{"": true, "etcd": false} {
+		asked := Request{View: HistoryView, Query: history.Query{From: noon.Add(-time.Hour), To: noon, Check: check}}
+		html, err := HTML(asked, Input{Status: diagnosis.Status{Time: noon}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for part, want := range map[string]bool{
+			`<a href="history#changes">Changes</a>`: true,
+			`<a href="differences">Differences</a>`: true,
+			`id="changes"`:                          hasChanges,
+			"No change is recorded":                 hasChanges,
+		} {
+			if strings.Contains(string(html), part) != want {
+				t.Errorf("check %q: %s is there: %v", check, part, !want)
+			}
+		}
+	}
+}

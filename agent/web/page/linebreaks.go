@@ -13,8 +13,8 @@ var (
 	pathElement = regexp.MustCompile(`[/=,]*[^/=,]+[/=,]*`)
 )
 
-// maxUnbroken is the length of words that fit into the line of a phone.
-const maxUnbroken = 28
+// maxUnbroken is the length of words that fit into a headline on a phone.
+const maxUnbroken = 20
 
 // unbroken escapes a text, and keeps browsers from breaking a line within "1.5 s", "node-1" or "--flag". A word
 // that is longer than the line breaks between the elements of its path. No character is added, so commands can be copied.
