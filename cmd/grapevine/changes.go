@@ -11,12 +11,11 @@ import (
 func changesCommand() *cobra.Command {
 	o := historyOptions{path: web.ChangesPath, query: history.Query{Changes: true}}
 	cmd := &cobra.Command{
-		Use:   "changes",
+		Use:   "changes [NODE]",
 		Short: "Show what was changed on the nodes",
 		Long: `Show what was changed on the nodes: files, flags, versions, images and more.
 Exits 3 when the agent does not answer.`,
 		GroupID: groupCluster,
-		Args:    noArgs,
 		RunE:    runs(o.run),
 	}
 	o.addQueryFlags(cmd, "24h")

@@ -103,7 +103,7 @@ func (o *checkOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, 
 		return 0, err
 	}
 	if o.explain {
-		return 0, explainChecks(stdout, o.output.screen(stdout), o.names, configuration.Settings)
+		return 0, printPaged(ctx, stdout, stderr, explainChecks(o.output.screen(stdout), o.names, configuration.Settings))
 	}
 	env := check.Env{
 		Node:    o.node,

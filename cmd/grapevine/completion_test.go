@@ -35,6 +35,7 @@ func TestCompletion(t *testing.T) {
 		{[]string{"history", "--check", ""}, "etcd"},
 		{[]string{"runbook", ""}, "full-disk"},
 		{[]string{"status", agent, ""}, "n2"},
+		{[]string{"changes", agent, ""}, "n2"},
 		{[]string{"history", agent, "--node", ""}, "n2"},
 		{[]string{"forget", agent, ""}, "n2"},
 		{[]string{"members", agent, "--url", ""}, "10.0.0.2:9797"},

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -12,9 +11,10 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 )
 
-// explainChecks prints what the checks of these names measure, why that matters and what to
-// do; without names it prints all checks. It runs none.
-func explainChecks(w io.Writer, to screen.Screen, names []string, settings map[string]check.Settings) error {
+// explainChecks returns what the checks of these names measure, why that matters and what to
+// do; without names it describes all checks. It runs none.
+func explainChecks(to screen.Screen, names []string, settings map[string]check.Settings) string {
+	var text strings.Builder
 	for _, c := range collectors.Checks {
 		if len(names) > 0 && !slices.Contains(names, c.Name) {
 			continue
@@ -35,11 +35,9 @@ func explainChecks(w io.Writer, to screen.Screen, names []string, settings map[s
 				metrics.Add("    "+m.Name, m.Help)
 			}
 		}
-		if _, err := fmt.Fprintf(w, "%s\n%s  metrics\n%s\n", to.Bold(c.Name), about.Layout(to), metrics.Layout(to)); err != nil {
-			return err
-		}
+		fmt.Fprintf(&text, "%s\n%s  metrics\n%s\n", to.Bold(c.Name), about.Layout(to), metrics.Layout(to))
 	}
-	return nil
+	return text.String()
 }
 
 // sentence adds a capital letter and a full stop.

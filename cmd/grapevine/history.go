@@ -10,11 +10,13 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/screen"
@@ -32,12 +34,11 @@ type historyOptions struct {
 func historyCommand() *cobra.Command {
 	o := historyOptions{path: web.HistoryPath}
 	cmd := &cobra.Command{
-		Use:   "history",
+		Use:   "history [NODE]",
 		Short: "Show what has been wrong in the cluster",
 		Long: `Show what has been wrong in the cluster, causes first.
 Exits 3 when the agent does not answer.`,
 		GroupID: groupCluster,
-		Args:    noArgs,
 		RunE:    runs(o.run),
 	}
 	o.addQueryFlags(cmd, "1h")
@@ -46,15 +47,17 @@ Exits 3 when the agent does not answer.`,
 	return cmd
 }
 
-// addQueryFlags takes the default of --since.
+// addQueryFlags adds the flags and the argument NODE. It takes the default of --since.
 func (o *historyOptions) addQueryFlags(cmd *cobra.Command, since string) {
+	cmd.Args = nodeArg(&o.query.Node)
+	cmd.ValidArgsFunction = completeFirst(o.completeNodes)
 	o.timeout = history.MaxReadTime
 	o.addFlags(cmd)
 	o.output.addFlags(cmd, "json")
 	valueFlag(cmd.Flags(), &o.query.Since, parseDuration, "since", since, "How far to look back, such as 30m or 3d. With --file, counted back from the last event.")
 	valueFlag(cmd.Flags(), &o.query.From, parseTime, "from", "", "Begin at `TIME` in UTC, such as 2026-12-24T18:00, instead of --since. 18:00 is the last time that it was 18:00.")
 	valueFlag(cmd.Flags(), &o.query.To, parseTime, "to", "", "End at `TIME` in UTC. --since is counted back from there.")
-	cmd.Flags().StringVar(&o.query.Node, "node", "", "Show the node `NAME` only.")
+	cmd.Flags().StringVar(&o.query.Node, "node", "", "Show the node `NAME` only: the same as NODE.")
 	cmd.Flags().StringVar(&o.file, "file", "", "Read a `FILE` instead of asking an agent: an agent's storage directory, or history.db from there.")
 	completeFlag(cmd, "node", o.completeNodes)
 }
@@ -102,7 +105,26 @@ func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	} else if err := o.get(ctx, o.path+"?"+o.parameters().Encode(), &events); err != nil {
 		return o.reportNoAnswer(stdout, stderr, err)
 	}
+	if err := o.checkNode(ctx, events); err != nil {
+		printError(stderr, err)
+	}
 	return 0, printResult(o.output, stdout, events, o.format)
+}
+
+// checkNode fails if neither the events nor the mesh have the node that was asked for. The name may be wrong, or
+// that of a node that has left.
+func (o *historyOptions) checkNode(ctx context.Context, events []history.Event) error {
+	node := o.query.Node
+	hasNode := func(e history.Event) bool { return slices.Contains(e.Nodes, node) }
+	if node == "" || o.file != "" || slices.ContainsFunc(events, hasNode) {
+		return nil
+	}
+	var status diagnosis.Status
+	isAnswered := o.get(ctx, web.StatusPath, &status) == nil
+	if _, isKnown := status.OfNode(node); isKnown || !isAnswered {
+		return nil
+	}
+	return unknownNodeError(&status, node)
 }
 
 func (o *historyOptions) format(to screen.Screen, events []history.Event) string {

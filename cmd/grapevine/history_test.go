@@ -10,6 +10,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/web"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 func TestHistoryOfTime(t *testing.T) {
@@ -31,6 +33,34 @@ func TestHistoryOfTime(t *testing.T) {
 		_, stdout, stderr := runProgram(t, append([]string{"history", "--url", agent.URL}, strings.Fields(flags)...)...)
 		if !strings.Contains(stdout+stderr, want) || strings.Contains(stdout, "Nothing was wrong") {
 			t.Errorf("%s: got %q, %q; want %q", flags, stdout, stderr, want)
+		}
+	}
+}
+
+// The argument NODE is the same as --node, and a name that nobody knows is not taken for a healthy node.
+func TestHistoryOfNode(t *testing.T) {
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == web.StatusPath:
+			_ = printJSON(w, incidentStatus(health.OK))
+		case r.URL.Query().Get("node") == "gone":
+			_ = printJSON(w, []history.Event{{Kind: history.Cause, Nodes: []string{"gone"}}, {Kind: history.Change, Nodes: []string{"gone"}}})
+		default:
+			fmt.Fprint(w, "[]")
+		}
+	}))
+	defer agent.Close()
+	for _, command := range []string{"history", "changes"} {
+		for node, wantError := range map[string]string{
+			"gone": "",
+			"n2":   "",
+			"n3":   "grapevine: n1 knows no node \"n3\" (did you mean n1 or n2?); grapevine members lists them\n",
+		} {
+			_, want, _ := runProgram(t, command, "--url", agent.URL, "--node", node)
+			code, got, stderr := runProgram(t, command, node, "--url", agent.URL)
+			if code != 0 || got != want || stderr != wantError || strings.Contains(got, "gone") != (node == "gone") {
+				t.Errorf("%s %s: exit code %d, printed %q and %q; want %q and %q", command, node, code, got, stderr, want, wantError)
+			}
 		}
 	}
 }

@@ -29,17 +29,20 @@ NAME, list all runbooks.`,
 			return oneArg(&name)(cmd, args)
 		},
 		ValidArgsFunction: completeFirst(completeWords(alerts.Names())),
-		RunE: runs(func(_ context.Context, stdout, _ io.Writer) (int, error) {
+		RunE: runs(func(ctx context.Context, stdout, stderr io.Writer) (int, error) {
 			if name == "" {
-				return 0, listRunbooks(stdout)
+				return 0, printPaged(ctx, stdout, stderr, listRunbooks(screenOf(stdout)))
 			}
-			return 0, printRunbook(stdout, name)
+			text, err := readRunbook(name)
+			if err != nil {
+				return 0, err
+			}
+			return 0, printPaged(ctx, stdout, stderr, layoutMarkdown(text, screenOf(stdout)))
 		}),
 	}
 }
 
-func listRunbooks(stdout io.Writer) error {
-	to := screenOf(stdout)
+func listRunbooks(to screen.Screen) string {
 	var list strings.Builder
 	for _, section := range alerts.Index() {
 		var table screen.Table
@@ -48,19 +51,17 @@ func listRunbooks(stdout io.Writer) error {
 		}
 		fmt.Fprintf(&list, "%s\n%s\n", to.Bold(section.Title), table.Layout(to))
 	}
-	_, err := fmt.Fprintf(stdout, "%sShow one: grapevine runbook NAME\n", &list)
-	return err
+	return list.String() + "Show one: grapevine runbook NAME\n"
 }
 
-func printRunbook(stdout io.Writer, name string) error {
+// readRunbook returns Markdown in which commands replace the links to other runbooks.
+func readRunbook(name string) (string, error) {
 	runbook, _, _ := strings.Cut(name, " ") // the label cause of an alert also has the subject
 	text, err := alerts.Runbook(runbook)
 	if err != nil {
-		return fmt.Errorf("there is no runbook %q%s; for an alert, try its label cause or check. All runbooks: %s", name, suggest(runbook, alerts.Names()), strings.Join(alerts.Names(), ", "))
+		return "", fmt.Errorf("there is no runbook %q%s; for an alert, try its label cause or check; grapevine runbook lists all", name, suggest(runbook, alerts.Names()))
 	}
-	text = runbookLink.ReplaceAllString(text, "`grapevine runbook $1`")
-	_, err = io.WriteString(stdout, layoutMarkdown(text, screenOf(stdout)))
-	return err
+	return runbookLink.ReplaceAllString(text, "`grapevine runbook $1`"), nil
 }
 
 // runbookLink matches a link to another runbook.

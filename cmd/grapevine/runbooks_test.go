@@ -94,7 +94,7 @@ func TestRunbook(t *testing.T) {
 	if code, stdout, _ := runProgram(t, "runbook", "etcd-disk /var/lib/etcd"); code != 0 || !strings.HasPrefix(stdout, "# etcd-disk") || !strings.Contains(stdout, "see `grapevine runbook device`") {
 		t.Errorf("exit code %d, printed %s", code, stdout)
 	}
-	if code, _, stderr := runProgram(t, "runbook", "../README"); code != badInput || !strings.Contains(stderr, "no runbook") || !strings.Contains(stderr, "etcd-disk") {
+	if code, _, stderr := runProgram(t, "runbook", "../README"); code != badInput || !strings.Contains(stderr, "no runbook") || strings.Contains(stderr, "etcd-disk") {
 		t.Errorf("exit code %d, stderr %s", code, stderr)
 	}
 }

@@ -39,10 +39,10 @@ func statusCommand() *cobra.Command {
 		Use:   "status [NODE]",
 		Short: "Show what is wrong in the cluster, and what to do",
 		Long: `Show what is wrong in the cluster: root causes first, with what to do.
-With the name of a node, show its problems and its measurements.
+With the name of a node, show what concerns that node, and its measurements.
 Exits 0 ok, 1 warning, 2 critical, 3 unknown.`,
 		GroupID:           groupCluster,
-		Args:              o.setNode,
+		Args:              nodeArg(&o.node),
 		ValidArgsFunction: completeFirst(o.completeNodes),
 		RunE:              runs(o.run),
 	}
@@ -57,22 +57,6 @@ Exits 0 ok, 1 warning, 2 critical, 3 unknown.`,
 	valueFlag(cmd.Flags(), &o.wait, parseDuration, "wait", "", "Wait until the status is OK, at most for a time such as 5m. Then the exit code is 0.")
 	completeFlag(cmd, "node", o.completeNodes)
 	return cmd
-}
-
-// setNode takes the argument of the command.
-func (o *statusOptions) setNode(cmd *cobra.Command, args []string) error {
-	switch {
-	case len(args) == 0:
-		return nil
-	case strings.Contains(args[0], "://"):
-		return unexpectedArg(cmd, args[0])
-	case len(args) > 1:
-		return unexpectedArg(cmd, args[1])
-	case o.node != "" && o.node != args[0]:
-		return usageErrorf(cmd, "two nodes: %s and --node %s", args[0], o.node)
-	}
-	o.node = args[0]
-	return nil
 }
 
 func (o *statusOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, error) {
@@ -165,13 +149,17 @@ func (o *statusOptions) read(ctx context.Context) (status diagnosis.Status, err 
 	}
 	nodeStatus, isKnown := status.OfNode(o.node)
 	if !isKnown {
-		var names []string
-		for i := range status.Nodes {
-			names = append(names, status.Nodes[i].Node)
-		}
-		return status, fmt.Errorf("%s knows no node %q%s; grapevine members lists them", status.Node, o.node, suggest(o.node, names))
+		return status, unknownNodeError(&status, o.node)
 	}
 	return nodeStatus, nil
+}
+
+func unknownNodeError(status *diagnosis.Status, node string) error {
+	var names []string
+	for i := range status.Nodes {
+		names = append(names, status.Nodes[i].Node)
+	}
+	return fmt.Errorf("%s knows no node %q%s; grapevine members lists them", status.Node, node, suggest(node, names))
 }
 
 // print prints what read has returned, and returns the status as exit code.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -17,8 +18,20 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
-// runOnTerminal runs the program on a terminal with 80 columns and 24 rows, and returns what it prints there.
+// runOnTerminal runs the program without a pager on a terminal with 80 columns and 24 rows, and returns what it
+// prints there.
 func runOnTerminal(t *testing.T, args ...string) (code int, output string) {
+	t.Helper()
+	t.Setenv("PAGER", "")
+	code, output, stderr := runWithKey(t, "", args...)
+	if stderr != "" {
+		t.Errorf("%q: stderr has %s", args, stderr)
+	}
+	return code, output
+}
+
+// runWithKey runs the program on such a terminal, and presses a key at each prompt for more.
+func runWithKey(t *testing.T, key string, args ...string) (code int, output, errors string) {
 	t.Helper()
 	t.Setenv("TERM", "xterm")
 	control, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -44,16 +57,24 @@ func runOnTerminal(t *testing.T, args ...string) (code int, output string) {
 
 	printed := make(chan string)
 	go func() {
-		text, _ := io.ReadAll(control) // it ends with an error when the terminal is closed
-		printed <- string(text)
+		var text []byte
+		reader := bufio.NewReader(control)
+		for {
+			next, err := reader.ReadByte()
+			if err != nil { // the terminal is closed
+				printed <- string(text)
+				return
+			}
+			text = append(text, next)
+			if bytes.HasSuffix(text, []byte(morePrompt)) {
+				_, _ = io.WriteString(control, key)
+			}
+		}
 	}()
 	var stderr bytes.Buffer
 	code = run(t.Context(), args, terminal, &stderr)
 	_ = terminal.Close()
-	if stderr.Len() > 0 {
-		t.Errorf("%q: stderr has %s", args, stderr.String())
-	}
-	return code, strings.ReplaceAll(<-printed, "\r\n", "\n")
+	return code, strings.ReplaceAll(<-printed, "\r\n", "\n"), stderr.String()
 }
 
 var (

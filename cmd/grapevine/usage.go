@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -59,6 +60,24 @@ func oneArg(target *string) cobra.PositionalArgs {
 	}
 }
 
+// nodeArg makes a command take the name of a node as its argument, like the flag --node that sets node.
+func nodeArg(node *string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) == 0:
+			return nil
+		case strings.Contains(args[0], "://"):
+			return unexpectedArg(cmd, args[0])
+		case len(args) > 1:
+			return unexpectedArg(cmd, args[1])
+		case *node != "" && *node != args[0]:
+			return usageErrorf(cmd, "two nodes: %s and --node %s", args[0], *node)
+		}
+		*node = args[0]
+		return nil
+	}
+}
+
 // unexpectedArg explains why arg is wrong. It does not repeat a URL, which may hold a password.
 func unexpectedArg(cmd *cobra.Command, arg string) error {
 	switch {
@@ -72,7 +91,7 @@ func unexpectedArg(cmd *cobra.Command, arg string) error {
 	return usageErrorf(cmd, "unexpected argument %q", arg)
 }
 
-// suggest returns " (did you mean X?)" for a name that is similar to one that exists, or "".
+// suggest returns " (did you mean X?)" for a name that is similar to one that exists or a part of it, or "".
 func suggest(name string, existing []string) string {
 	// The library compares the names of commands, so these become some.
 	names := &cobra.Command{SuggestionsMinimumDistance: 2}
@@ -80,6 +99,13 @@ func suggest(name string, existing []string) string {
 		names.AddCommand(&cobra.Command{Use: n, Run: func(*cobra.Command, []string) {}})
 	}
 	similar := names.SuggestionsFor(name)
+	const minPart = 3 // shorter ones are in too many names
+	part := strings.ToLower(strings.TrimLeft(name, "-"))
+	for _, n := range existing {
+		if len(part) >= minPart && strings.Contains(strings.ToLower(n), part) && !slices.Contains(similar, n) {
+			similar = append(similar, n)
+		}
+	}
 	if len(similar) == 0 || name == "" {
 		return ""
 	}
