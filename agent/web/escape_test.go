@@ -47,7 +47,7 @@ func TestAllPagesEscape(t *testing.T) {
 	}
 	cfg.History = hostileHistory{}
 	h := newHandler(cfg)
-	for _, target := range []string{"/?node=a-01", "/network", "/history?since=2h&node=%22%3E%3Cscript%3E", "/history?since=2h"} {
+	for _, target := range []string{"/?node=a-01", "/network", "/history?since=2h&node=%22%3E%3Cscript%3E", "/history?since=2h", "/report"} {
 		w := request(h, "GET", target, "Accept", "text/html")
 		if body := w.Body.String(); strings.Contains(body, "<script>alert") || strings.Contains(body, "<img") || w.Code != 200 {
 			t.Errorf("%s: %d %s", target, w.Code, body)

@@ -32,7 +32,7 @@ func TestHistoryPage(t *testing.T) {
 		{
 			"last night", "?from=2026-12-21+18:00&to=2026-12-22T08:00",
 			[]string{
-				"Cause Dec 21 18:00 to Dec 22 08:00 UTC, 14 h /var/lib/containerd is full on 3 nodes",
+				"Cause Dec 22 01:38 to 03:01 UTC, 83 min /var/lib/containerd is full on 3 nodes",
 				"3 nodes 01:38 to 03:01 83 min",
 				"4 problems at the same time",
 				"node-2 02:22 to 03:04 42 min",
@@ -64,7 +64,7 @@ func TestHistoryAsText(t *testing.T) {
 	h := newHandler(cfg)
 	got := request(h, "GET", "/history?from=2026-12-22T02:00&to=2026-12-22T04:00&node=node-2").Body.String()
 	want := `/var/lib/containerd is full on 3 nodes
-Dec 22 02:00 to 04:00 UTC, as etcd-1 has recorded it
+Dec 22 01:38 to 03:01 UTC, 83 min, as etcd-1 has recorded it
 
 WHEN                   LASTED  STATUS    WHAT                                            WHERE
 Dec 22 01:38 to 03:01  83 min  critical  /var/lib/containerd is full on 3 nodes          3 nodes

@@ -192,6 +192,7 @@ func (s *server) routes() *http.ServeMux {
 	handle("GET /differences", limited(s.differencesPage))
 	handle("GET /names", limited(s.names))
 	handle("GET /history", s.buffered(historySlots.apply(compress(http.HandlerFunc(s.historyPage)))))
+	handle("GET /report", s.buffered(historySlots.apply(compress(http.HandlerFunc(s.incidentReport)))))
 	handle("GET /page/", limited(http.StripPrefix("/page", http.FileServerFS(page.Assets())).ServeHTTP))
 	handle("GET /runbooks/{$}", limited(s.runbooks))
 	handle("GET /runbooks/{name}", limited(s.runbook))

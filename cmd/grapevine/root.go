@@ -42,6 +42,7 @@ the whole cluster on any of them.
 		statusCommand(),
 		canStopCommand(),
 		historyCommand(),
+		reportCommand(),
 		changesCommand(),
 		differencesCommand(),
 		runbookCommand(),

@@ -1,11 +1,13 @@
 package page
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -74,6 +76,30 @@ func (h *historyPage) Headline() string {
 		return "Nothing is recorded as wrong"
 	}
 	return "Nothing was wrong"
+}
+
+// HeadlineTime is the time that the headline is about: that of the problem which it names, or else the chosen one.
+func (h *historyPage) HeadlineTime() string {
+	var p *history.Problem
+	switch {
+	case len(h.Causes) == 1:
+		p = &h.Causes[0].Problem
+	case len(h.Causes) == 0 && len(h.Others) == 1:
+		p = &h.Others[0]
+	default:
+		return h.Describe() + " UTC, " + h.Length()
+	}
+	when := timeRange{From: p.Start(), To: p.End()}.Describe() + " UTC"
+	if p.End().IsZero() {
+		when = "since " + p.Start().UTC().Format("Jan 2 15:04") + " UTC"
+	} else if p.To.IsZero() { // its nodes are silent
+		when += " or later"
+	}
+	when += ", " + text.Duration(lasted(p, h.now))
+	if p.Times > 1 {
+		when += fmt.Sprintf(" (%d×)", p.Times)
+	}
+	return when
 }
 
 // Worst is the worst status in the time.
@@ -153,6 +179,26 @@ func (h *historyPage) Row(p *history.Problem) pastRow {
 		row.OfNode = historyLink(h.timeRange, p.Nodes[0], h.Check)
 	}
 	return row
+}
+
+// reportLink leads to the report of an incident.
+type reportLink struct{ Began, Link string }
+
+// maxReportLinks is how many reports a row has. A shorter time shows earlier ones.
+const maxReportLinks = 10
+
+// Reports returns a link for each of the last times that the problem of a row began.
+func (h *historyPage) Reports(p *history.Problem) (links []reportLink) {
+	add := func(began time.Time) {
+		links = append(links, reportLink{Began: h.Clock(began), Link: report.Choice{At: began, Cause: p.ID}.Link()})
+	}
+	add(p.Start())
+	for i := 1; i < len(p.Spans) && p.Times > 1; i++ {
+		if ended := p.Spans[i-1].To; !ended.IsZero() && p.Spans[i].From.After(ended) {
+			add(p.Spans[i].From)
+		}
+	}
+	return links[max(0, len(links)-maxReportLinks):]
 }
 
 // when is the time of a problem in words. In a long time, its beginning is enough.

@@ -65,3 +65,35 @@ func TestGaps(t *testing.T) {
 		}
 	}
 }
+
+// Above the headline of one problem stands its own time, and not the chosen one.
+func TestHeadlineTime(t *testing.T) {
+	ongoing := history.Event{Kind: history.Cause, ID: "etcd", Span: diagnosis.Span{Status: health.Critical, From: noon.Add(-time.Hour)}, Nodes: []string{"a"}}
+	ended := ongoing
+	ended.To = ended.From.Add(3 * time.Minute)
+	silent := ongoing
+	silent.LastKnown = ended.To
+	unexplained := ended
+	unexplained.Kind = history.Group
+	again := ongoing
+	again.From = noon.Add(-10 * time.Minute)
+	again.To = noon.Add(-5 * time.Minute)
+	other := again
+	other.ID = "kubelet"
+	for name, tc := range map[string]struct {
+		events pastEvents
+		want   string
+	}{
+		"ended":           {pastEvents{ended}, "Jan 2 11:00 to 11:03 UTC, 3 min"},
+		"without a cause": {pastEvents{unexplained}, "Jan 2 11:00 to 11:03 UTC, 3 min"},
+		"ongoing":         {pastEvents{ongoing}, "since Jan 2 11:00 UTC, 60 min"},
+		"silent":          {pastEvents{silent}, "Jan 2 11:00 to 11:03 UTC or later, 3 min"},
+		"twice":           {pastEvents{ended, again}, "Jan 2 11:00 to 11:55 UTC, 8 min (2×)"},
+		"two causes":      {pastEvents{ended, other}, "Jan 1 12:00 to Jan 2 12:00 UTC, 24 h"},
+	} {
+		h := newHistoryPage(timeRange{From: noon.Add(-24 * time.Hour), To: noon}, "", "", tc.events, noon)
+		if got := h.HeadlineTime(); got != tc.want {
+			t.Errorf("%s: %q, want %q", name, got, tc.want)
+		}
+	}
+}

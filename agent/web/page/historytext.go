@@ -18,7 +18,7 @@ const maxTextCell = 400
 // text is the page for a terminal.
 func (h *historyPage) text(recordedBy string) string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "%s\n%s UTC, as %s has recorded it\n", text.Clip(h.Headline(), maxTextCell), h.Describe(), recordedBy)
+	fmt.Fprintf(b, "%s\n%s, as %s has recorded it\n", text.Clip(h.Headline(), maxTextCell), h.HeadlineTime(), recordedBy)
 	for _, gap := range h.Gaps {
 		fmt.Fprintf(b, "No agent is known to have recorded %s UTC\n", gap.Describe())
 	}

@@ -112,7 +112,5 @@ func lasted(p *history.Problem, now time.Time) (total time.Duration) {
 
 // around is the time of a problem, with some time before and after it.
 func around(p *history.Problem, now time.Time) timeRange {
-	end := cmp.Or(p.End(), now)
-	margin := max(5*time.Minute, end.Sub(p.Start())/4)
-	return timeRange{From: p.Start().Add(-margin).Truncate(time.Minute), To: history.EndOfMinute(end.Add(margin))}
+	return timeRange{From: p.Start(), To: cmp.Or(p.End(), now)}.withMargin()
 }

@@ -14,6 +14,12 @@ func (r timeRange) overlaps(other timeRange) bool {
 	return r.From.Before(other.To) && other.From.Before(r.To)
 }
 
+// withMargin adds some time before and after, up to full minutes.
+func (r timeRange) withMargin() timeRange {
+	margin := max(5*time.Minute, r.To.Sub(r.From)/4)
+	return timeRange{From: r.From.Add(-margin).Truncate(time.Minute), To: history.EndOfMinute(r.To.Add(margin))}
+}
+
 // isLong reports whether the time of day does not say enough.
 func (r timeRange) isLong() bool { return r.To.Sub(r.From) > 24*time.Hour }
 
