@@ -171,7 +171,7 @@ func (r *record) updateFindings(o *observation, g *diagnosis.Group, incident *st
 		known.isConcluded = f.IsConcluded
 		known.observed = o.now
 		if _, isSite := slices.BinarySearch(g.Nodes, f.Site); isSite {
-			p.beginStay(f.Site, f.Start())
+			p.beginStay(f.Site, r.startOf(f.Problem))
 		}
 		if !slices.Contains(problems, p) {
 			problems = append(problems, p)

@@ -12,6 +12,23 @@ import (
 type result struct {
 	Event
 	sighting
+	faultSince time.Time // when the subject last had another fault; zero if it has not
+}
+
+// startOf returns when a problem began. Its own start may be that of an earlier fault of its subject.
+func (r *record) startOf(p *diagnosis.Problem) time.Time {
+	known := r.results[keyOf(p)]
+	switch {
+	case known == nil:
+		return p.Start()
+	case known.isOtherFault(string(p.Fault)):
+		return latest(p.Start(), known.lastSeen)
+	}
+	return latest(p.Start(), known.faultSince)
+}
+
+func (r *result) isOtherFault(fault string) bool {
+	return r.Status != health.Unknown && r.Fault != "" && fault != "" && fault != r.Fault
 }
 
 // updateStatus notes since when the cluster has its status.
@@ -86,6 +103,9 @@ func (r *record) observe(known *result, now *Event, o *observation, key resultKe
 			r.store(&known.Event)
 		}
 	case isWorse || o.now.Sub(known.lastSeen) >= settleTime:
+		if known.isOtherFault(now.Fault) {
+			known.faultSince = known.lastSeen
+		}
 		r.end(&known.Event, known.lastSeen)
 		r.begin(known, now, o)
 	default:
