@@ -219,6 +219,7 @@ func (a *Agent) createParts() {
 	webhooks.File = filepath.Join(a.cfg.StoragePath, "webhooks.json")
 	webhooks.Status = a.watch.Status
 	webhooks.View = a.currentView
+	webhooks.Past = a.history.Recent
 	webhooks.Logger = a.cfg.Logger
 	webhooks.Shared = a.shared
 	a.webhooks = webhook.New(webhooks)

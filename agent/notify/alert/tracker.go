@@ -30,6 +30,8 @@ type Episode struct {
 	Alert
 	CauseID  string    `json:"cause"`
 	StartsAt time.Time `json:"startsAt"`
+	// LastDue is when it was last present and had lasted long enough for a notification; zero if it never has.
+	LastDue time.Time `json:"lastDue,omitzero"`
 
 	ID        ID               `json:"-"`
 	Cause     *diagnosis.Cause `json:"-"` // as it was last seen; nil if this process has never seen it
@@ -39,7 +41,6 @@ type Episode struct {
 	IsSilenced bool `json:"-"`
 
 	dueAt      time.Time
-	wasDue     bool
 	stillLasts bool // it is not shown as a cause, but the record of incidents has no end for it
 	isReplaced bool // the same cause is present on the node with other labels, such as another severity
 }
@@ -64,7 +65,7 @@ func (e *Episode) IsDue(now time.Time) bool {
 
 // IsFiring reports whether the episode is due, or was due and has not ended, as when a deeper cause has replaced it.
 func (e *Episode) IsFiring(now time.Time) bool {
-	goesOn := e.wasDue && e.stillLasts && !e.IsSilenced
+	goesOn := !e.LastDue.IsZero() && e.stillLasts && !e.IsSilenced
 	return goesOn || e.IsDue(now)
 }
 
@@ -97,7 +98,9 @@ func (t Tracker) Update(status *diagnosis.Status, from Origin, now time.Time) {
 		e.IsPresent = presentIDs[id]
 		e.IsSilenced = silencedPlaces[e.Place()] || status.IsSilenced(e.Cause, e.Place().Node)
 		e.isReplaced = !e.IsPresent && presentPlaces[e.Place()] && !e.IsSilenced
-		e.wasDue = e.wasDue || e.IsDue(now)
+		if e.IsDue(now) {
+			e.LastDue = now
+		}
 		e.stillLasts = !e.IsPresent && !e.isReplaced && status.StillLasts(diagnosis.Place{ID: e.CauseID, Node: e.Place().Node}, e.severity())
 		if e.IsPresent || silencedPlaces[e.Place()] || e.stillLasts || !isVisible(status, e.Place().Node) {
 			e.SeenAt = now

@@ -12,6 +12,7 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
+	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/internal/base/logging"
 	"github.com/grapevine-mesh/grapevine/internal/base/post"
@@ -28,6 +29,7 @@ type receiver struct {
 	name   string
 	client *http.Client
 	logger log.Logger
+	past   func(context.Context, time.Time) []history.Event // may be nil
 	// changed is the same for all receivers: see Sender.Changed.
 	changed chan<- struct{}
 
@@ -86,7 +88,7 @@ func (r *receiver) send(ctx context.Context, news []alertNews, kind messageKind,
 	}
 	if err == nil {
 		r.attemptedAt[cause] = now
-		err = r.deliver(ctx, news, from)
+		err = r.deliver(ctx, r.withRecordedEnds(ctx, news, now), from)
 	}
 	if ctx.Err() != nil {
 		return false // the agent stops
@@ -143,9 +145,10 @@ func (r *receiver) selectNews(alerts []*alert.Episode, now time.Time) (news []al
 		if a.IsSilenced && !told.needsMessage() {
 			continue
 		}
-		hasEnded := !told.isOpen() && !a.IsPresent
+		isMissed := told.hasMissed(a)
+		hasEnded := !told.isOpen() && !a.IsPresent && !isMissed
 		isAbsent := hasEnded || a.IsOver(told.absence(), now)
-		if told.needsMessage() || a.IsPresent {
+		if told.needsMessage() || a.IsPresent || isMissed {
 			news = append(news, alertNews{a, isAbsent})
 			isOver = isOver && isAbsent
 		}
@@ -184,6 +187,9 @@ func (r *receiver) note(news []alertNews, kind messageKind, err error, now time.
 	}
 	r.isUnsaved = true
 	for _, a := range news {
+		if a.isOver && r.told[a.ID].hasMissed(a.Episode) {
+			r.told.settle(a.ID, false, now) // this message has told its beginning, too
+		}
 		if err == nil || kind == repeatedMessage {
 			r.told.settle(a.ID, a.isOver, now)
 		} else {

@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/base/logging"
@@ -45,6 +46,8 @@ type Config struct {
 
 	Status func() diagnosis.Status // returns the cluster as this node sees it
 	View   func() clusterview.View // returns what the other nodes share
+	// Past returns the causes and groups that went on after a time, by the history; may be nil.
+	Past   func(ctx context.Context, after time.Time) []history.Event
 	Logger log.Logger
 	Shared prometheus.Registerer // for metrics that the other nodes get
 }
@@ -56,6 +59,7 @@ type Sender struct {
 	receivers []*receiver
 	changed   chan struct{}
 
+	savedDue     int // how many alerts in the file were due
 	saveFailures logging.Reasons
 	disk         blocking.Disk
 }
@@ -70,6 +74,7 @@ func New(cfg Config) *Sender {
 			name:           name,
 			changed:        s.changed,
 			Target:         target,
+			past:           cfg.Past,
 			client:         cfg.Client,
 			logger:         log.With(cfg.Logger, "webhook", name),
 			attemptedAt:    map[string]time.Time{},

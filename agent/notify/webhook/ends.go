@@ -1,0 +1,54 @@
+package webhook
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
+)
+
+// withRecordedEnds gives the alerts that are over the end that the history has. This node may have noticed it much
+// later, after a restart or a partition, or may have taken the alert over from another node.
+func (r *receiver) withRecordedEnds(ctx context.Context, news []alertNews, now time.Time) []alertNews {
+	hasEnds := slices.ContainsFunc(news, func(a alertNews) bool { return a.isOver })
+	if r.past == nil || !hasEnds {
+		return news
+	}
+	events := r.past(ctx, now.Add(-sharedMemory))
+	news = slices.Clone(news)
+	for i, a := range news {
+		stay := lastStay(events, a.Place())
+		isOfEarlierTime := stay.To.Before(a.LastDue.Add(-alert.MinAbsence))
+		if !a.isOver || stay.To.IsZero() || isOfEarlierTime {
+			continue
+		}
+		corrected := *a.Episode // other receivers use it at the same time
+		corrected.SeenAt = stay.To
+		if corrected.StartsAt.After(stay.To) {
+			corrected.StartsAt = stay.From
+		}
+		news[i].Episode = &corrected
+	}
+	return news
+}
+
+// lastStay returns the last time at which a cause was in a place. It has no end if there is none, or if one goes on.
+func lastStay(events []history.Event, place alert.Place) (last history.Stay) {
+	for i := range events {
+		if events[i].ID != place.Cause {
+			continue
+		}
+		for _, stay := range events[i].Stays {
+			switch {
+			case place.Node != "" && place.Node != stay.Node:
+			case stay.To.IsZero():
+				return stay
+			case stay.To.After(last.To):
+				last = stay
+			}
+		}
+	}
+	return last
+}
