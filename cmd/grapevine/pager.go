@@ -33,7 +33,7 @@ func printPaged(ctx context.Context, stdout, stderr io.Writer, text string) erro
 	}
 	err := runPager(ctx, pager, terminal, stderr, text)
 	if err == nil || ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // the user has ended the pager with Ctrl-C
 	}
 	if isChosen {
 		printError(stderr, fmt.Errorf("$PAGER: %w", err))
