@@ -71,8 +71,7 @@ func (d DifferenceHint) Text() string {
 // Count is the number of hints.
 func (h Hints) Count() int { return len(h.Changes) + len(h.Differences) }
 
-// roots returns the groups that follow from no other one.
-// Roots returns the causes and the unexplained problems.
+// Roots returns the groups that follow from no other one.
 func (s *Status) Roots() (roots []*Group) {
 	for i := range s.Causes {
 		roots = append(roots, &s.Causes[i].Group)

@@ -52,7 +52,8 @@ func ResultsTextFor(s *diagnosis.Status, measured []Measurement, to screen.Scree
 
 // addUnexplained adds a problem without a known cause, with what to do.
 func (w *statusWriter) addUnexplained(g *diagnosis.Group) {
-	lines := w.line("  ", w.Status(g.Status, "NO CAUSE KNOWN:")+" "+headline(w.Screen, g)) + EvidenceLines(w.Screen, "", g.Evidence())
+	lines := w.line("  ", w.Status(g.Status, "NO CAUSE KNOWN:")+" "+headline(w.Screen, g))
+	lines += silenceLines(w.Screen, "", g.Silences) + EvidenceLines(w.Screen, "", g.Evidence())
 	if g.Remedy != "" {
 		lines += w.line("", printable(g.Remedy))
 	}

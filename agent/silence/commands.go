@@ -52,12 +52,14 @@ func (b *Book) spread(s *diagnosis.Status) (lines []string) {
 func describeMatches(silence diagnosis.Silence, s *diagnosis.Status) (lines []string) {
 	describe := func(g *diagnosis.Group) string { return text.Clip(g.Text, maxReason) }
 	for _, root := range s.Roots() {
-		if silence.Matches(root) {
+		hasOtherNodes := silence.Node != "" && len(root.Nodes) > 1
+		switch {
+		case silence.Matches(root) && hasOtherNodes:
+			lines = append(lines, "It matches on "+silence.Node+", but not on the other nodes: "+describe(root))
+		case silence.Matches(root):
 			lines = append(lines, "It matches: "+describe(root))
-			continue
-		}
-		if slices.ContainsFunc(root.WithEffects(), silence.Matches) && !root.IsSilencedOn("") {
-			lines = append(lines, fmt.Sprintf("It does not match the cause %s, which still notifies: %s", text.ShellQuote(text.Clip(root.ID, maxName)), describe(root)))
+		case slices.ContainsFunc(root.WithEffects(), silence.Matches) && !root.IsSilencedOn(""):
+			lines = append(lines, fmt.Sprintf("It matches only an effect. To stop the notifications, silence the cause %s: %s", text.ShellQuote(text.Clip(root.ID, maxName)), describe(root)))
 		}
 	}
 	if len(lines) == 0 {

@@ -37,7 +37,7 @@ func TestAnswers(t *testing.T) {
 		{Request{"cri", "", "why", time.Hour}, "Silenced: cri" + until + "why\nIt matches: containerd is down"},
 		{Request{"all", "n1", "a\nb\x1b[2J", time.Hour}, "Silenced: all on n1" + until + "a b\nIt matches: containerd is down"},
 		{Request{"cri", "n2", "why", time.Hour}, "Silenced: cri on n2" + until + "why\nNo present cause or problem matches it."},
-		{Request{"kubelet", "", "why", time.Hour}, "Silenced: kubelet" + until + "why\nIt does not match the cause cri, which still notifies: containerd is down"},
+		{Request{"kubelet", "", "why", time.Hour}, "Silenced: kubelet" + until + "why\nIt matches only an effect. To stop the notifications, silence the cause cri: containerd is down"},
 		{Request{"containerd", "", "why", time.Hour}, `"containerd" is no cause, fault or check; the status now has cri`},
 		{Request{"n1", "", "why", time.Hour}, "n1 is a node: to silence all its problems, use all --node=n1"},
 		{Request{"cri", "n3", "why", time.Hour}, `n2 knows no node "n3"; grapevine members lists them`},
@@ -66,12 +66,13 @@ func TestAnswerSaysWhereTheSilenceDoesNotApply(t *testing.T) {
 	b := newBook(t)
 	try.Must(t, os.Mkdir(b.cfg.File, 0o700))
 	s := brokenRuntime()
+	s.Causes[0].Nodes = []string{"n1", "n2"}
 	s.Nodes[0].Version = "0.3.0"
 	s.Partition.OtherSide = []string{"n8", "n9"}
-	lines, err := b.Add(Request{What: "cri", Reason: "password=hunter2hunter2", For: time.Hour}, s)
+	lines, err := b.Add(Request{What: "cri", Node: "n1", Reason: "password=hunter2hunter2", For: time.Hour}, s)
 	try.Must(t, err)
 	got := strings.Join(lines, "\n")
-	for _, want := range []string{"may still notify: upgrade n1.", "n2 cannot save this", "does not apply on n8 and n9"} {
+	for _, want := range []string{"on n1, but not on the other nodes", "may still notify: upgrade n1.", "n2 cannot save this", "does not apply on n8 and n9"} {
 		if !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 			t.Errorf("want %q and no password in:\n%s", want, got)
 		}
