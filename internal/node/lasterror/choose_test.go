@@ -210,3 +210,13 @@ func TestTerminationMessageOfOneLine(t *testing.T) {
 	expect(t, InTerminationMessage("c", "the volume is full", noon), "the volume is full")
 	expect(t, InTerminationMessage("c", started, noon), "")
 }
+
+func TestEtcdDoesNotHangBecauseItHasMissedAPeer(t *testing.T) {
+	const missesPeer = "E" + klog + "prober detected unhealthy status: dial tcp 10.0.0.1:2380: connect: connection refused"
+	kind := &fault.Kind{Name: fault.Etcd, Logs: fault.SchedulerKind.Logs}
+	for want, log := range map[string]string{"": logged(missesPeer, 25, 20, 15), "connection refused": logged(missesPeer, 9, 5, 2)} {
+		p := problem(fault.Hangs)
+		p.Began = before(10)
+		expect(t, Find(t.Context(), newNode(t, map[string]string{schedulerLogs + "0.log": log}), kind, p), want)
+	}
+}

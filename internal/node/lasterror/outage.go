@@ -23,6 +23,7 @@ var (
 	lostConnection = regexp.MustCompile(`(?i)connection (?:re|lost)|timeout\b[^=]|timeout$|deadline exceeded|no route to host|unreachable|\bEOF\b|` +
 		`cannot connect|dial unix`)
 	loopback = regexp.MustCompile(`127\.0\.0\.1|\[::1\]|localhost`)
+	etcdPeer = regexp.MustCompile(`:2380\b`)
 	// abandoned matches what a server logs about a request that it could not serve, whatever has delayed it.
 	abandoned = regexp.MustCompile(`(?i)post-timeout activity|http: handler timeout|timeout or abort while handling|took too long|sending http\S* 50\d response`)
 )
@@ -42,6 +43,10 @@ func (q *question) isEffect(r *record) bool {
 	}
 	if !lostConnection.MatchString(r.text) {
 		return false
+	}
+	missesPeer := q.fault == fault.Etcd && etcdPeer.MatchString(r.text)
+	if missesPeer && q.state == stalled && r.time.Before(q.began) { // it has answered without that peer
+		return true
 	}
 	if own := servers[q.fault]; own != nil && own.MatchString(r.text) { // a server that joins a cluster connects to others, too
 		return loopback.MatchString(r.text) || strings.Contains(r.text, q.subject)
