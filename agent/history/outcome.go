@@ -51,6 +51,15 @@ func newObservation(s *diagnosis.Status, started time.Time) *observation {
 	return o
 }
 
+func (o *observation) isMuted(key resultKey) bool {
+	for i := range o.Ignored {
+		if keyOf(&o.Ignored[i]) == key {
+			return true
+		}
+	}
+	return false
+}
+
 // findNode returns nil if the nodes, which are sorted, have none of that name.
 func findNode(nodes []diagnosis.Node, name string) *diagnosis.Node {
 	i, isListed := slices.BinarySearchFunc(nodes, name, func(n diagnosis.Node, name string) int { return cmp.Compare(n.Node, name) })
@@ -86,9 +95,8 @@ func (s *sighting) followAs(o *observation, key resultKey, result *diagnosis.Pro
 	s.missingSince = time.Time{}
 	n := findNode(o.Nodes, key.node)
 	mayReturn := o.isStarting || findNode(o.Away, key.node) != nil
-	isMuted := func(p diagnosis.Problem) bool { return keyOf(&p) == key }
 	switch {
-	case n == nil && !mayReturn, slices.ContainsFunc(o.Ignored, isMuted):
+	case n == nil && !mayReturn, result == nil && o.isMuted(key):
 		return vanished
 	case n != nil && !n.Up && key.check == Silent:
 		return lasts

@@ -29,6 +29,7 @@ type story struct {
 	failures []failure
 	silent   failure   // when a node sends no data
 	removed  failure   // when a node is not listed
+	muted    failure   // when the results of a node are muted
 	restarts []float64 // of the agent that records it
 }
 
@@ -52,7 +53,11 @@ func (s story) statusAt(begin time.Time) diagnosis.Status {
 			if f.node != name || !f.lastsAt(minute) || !n.Up {
 				continue
 			}
-			status.Problems = append(status.Problems, diagnosis.Problem{Node: name, Result: health.Result{
+			list := &status.Problems
+			if s.muted.node == name && s.muted.lastsAt(minute) {
+				list = &status.Ignored
+			}
+			*list = append(*list, diagnosis.Problem{Node: name, Result: health.Result{
 				Check: f.check, Subject: "127.0.0.1:1", Fault: f.fault, Status: cmp.Or(f.status, health.Critical), Since: begin.Add(time.Duration(f.from * float64(time.Minute))),
 			}})
 			if f.check == "etcd" {
@@ -160,6 +165,10 @@ func TestIncidents(t *testing.T) {
 		},
 		"its node is removed": {
 			story{failures: []failure{{node: "b", check: "kubelet", from: 1, to: 99}}, removed: failure{node: "b", from: 5, to: 99}},
+			[]string{"kubelet: (cause kubelet 1-5 b=1-5 vanished)", "recovered []"},
+		},
+		"it is muted": {
+			story{failures: []failure{{node: "b", check: "kubelet", from: 1, to: 99}}, muted: failure{node: "b", from: 5, to: 99}},
 			[]string{"kubelet: (cause kubelet 1-5 b=1-5 vanished)", "recovered []"},
 		},
 		"the agent restarts": {
