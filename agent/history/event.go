@@ -122,6 +122,19 @@ func (e *Event) isOfFault(fault, form string) bool {
 	return e.Fault == fault && (e.lastingForm() == form || e.Form == "")
 }
 
+// setLastKnown notes whether the event may be over, and since when. It reports whether that is news.
+func (e *Event) setLastKnown(mayBeOver bool, lastSeen time.Time) bool {
+	mayHaveBeenOver := !e.LastKnown.IsZero()
+	if mayBeOver == mayHaveBeenOver {
+		return false
+	}
+	e.LastKnown = time.Time{}
+	if mayBeOver {
+		e.LastKnown = lastSeen
+	}
+	return true
+}
+
 // endedBefore reports whether the event was over at t.
 func (e *Event) endedBefore(t time.Time) bool { return !e.isOngoing() && e.To.Before(t) }
 

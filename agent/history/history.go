@@ -102,7 +102,8 @@ func (h *History) Run(ctx context.Context) {
 			due = beat.Floor(start.Add(quietInterval))
 		}
 		h.queue = append(h.queue, h.takeChanged()...)
-		if queue := h.queue; h.sendQueue(batches) {
+		queue := h.queue
+		if h.sendQueue(batches) {
 			fetcher.note(queue)
 		}
 		wake.Wait(ctx, beat.After(newsInterval))

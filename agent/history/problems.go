@@ -266,13 +266,7 @@ func (r *record) followProblem(o *observation, p *problem) {
 	}
 	p.endStays(sites, o.now)
 	if len(p.findings) > 0 {
-		if mayBeOver != !p.LastKnown.IsZero() {
-			p.LastKnown = time.Time{}
-			p.isChanged = true
-		}
-		if mayBeOver {
-			p.LastKnown = cmp.Or(p.LastKnown, lastSeen)
-		}
+		p.isChanged = p.setLastKnown(mayBeOver, lastSeen) || p.isChanged
 		p.Vanished = false
 		return
 	}

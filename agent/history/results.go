@@ -136,21 +136,10 @@ func (r *record) followResult(o *observation, key resultKey, known *result) {
 		return
 	}
 	n := findNode(o.Nodes, key.node)
-	if isSilent := n != nil && !n.Up; how != settles {
-		r.setLastKnown(&known.Event, isSilent && how == unseen, known.lastSeen)
+	isSilent := n != nil && !n.Up
+	if how != settles && known.setLastKnown(isSilent && how == unseen, known.lastSeen) {
+		r.store(&known.Event)
 	}
-}
-
-// setLastKnown notes whether an event may be over, and since when.
-func (r *record) setLastKnown(e *Event, mayBeOver bool, lastSeen time.Time) {
-	if mayBeOver == !e.LastKnown.IsZero() {
-		return
-	}
-	e.LastKnown = time.Time{}
-	if mayBeOver {
-		e.LastKnown = lastSeen
-	}
-	r.store(e)
 }
 
 func (r *record) restoreResults(events []Event, now time.Time) {
