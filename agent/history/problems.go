@@ -25,7 +25,8 @@ type problem struct {
 	findings   map[findingKey]*finding
 	lastEnd    time.Time // of a finding
 	causeSince time.Time
-	isRestored bool // it is from the file, and has not been seen since
+	vanishedOn map[string]bool // nodes on which no check has found it OK again; may be nil
+	isRestored bool            // it is from the file, and has not been seen since
 	isChanged  bool
 }
 
@@ -235,6 +236,12 @@ func (r *record) followFindings(o *observation, p *problem, successors map[resul
 			p.lastEnd = end
 			p.Vanished = f.outcome == vanished
 		}
+		if f.outcome == vanished && !isRenamed {
+			if p.vanishedOn == nil {
+				p.vanishedOn = map[string]bool{}
+			}
+			p.vanishedOn[f.site] = true
+		}
 		if isRenamed && len(p.findings) == 0 {
 			p.ReplacedBy = successor.ID
 		}
@@ -261,6 +268,7 @@ func (r *record) followProblem(o *observation, p *problem) {
 	mayBeOver := true
 	for _, f := range p.findings {
 		sites[f.site] = true
+		delete(p.vanishedOn, f.site)
 		lastSeen = latest(lastSeen, f.lastSeen)
 		mayBeOver = mayBeOver && f.outcome == unseen
 	}
@@ -270,6 +278,7 @@ func (r *record) followProblem(o *observation, p *problem) {
 		p.Vanished = false
 		return
 	}
+	p.Vanished = p.Vanished || len(p.vanishedOn) > 0
 	p.To = latest(p.lastEnd, p.Start())
 	p.LastKnown = time.Time{}
 	p.Spans[len(p.Spans)-1].To = p.To
