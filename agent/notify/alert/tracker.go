@@ -30,8 +30,8 @@ type Episode struct {
 	Alert
 	CauseID  string    `json:"cause"`
 	StartsAt time.Time `json:"startsAt"`
-	// LastDue is when it was last present and had lasted long enough for a notification; zero if it never has.
-	LastDue time.Time `json:"lastDue,omitzero"`
+	// LastDue is when this process last found it due; zero if it never has.
+	LastDue time.Time `json:"-"`
 
 	ID        ID               `json:"-"`
 	Cause     *diagnosis.Cause `json:"-"` // as it was last seen; nil if this process has never seen it

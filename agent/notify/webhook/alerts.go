@@ -31,24 +31,9 @@ func (s *Sender) adoptAlerts(now time.Time) {
 	}
 }
 
-// needsMessage reports whether a receiver has to get another message about an alert. One that has come and gone between
-// two messages about its cause is named in the next.
+// needsMessage reports whether a receiver has to get another message about an alert.
 func (s *Sender) needsMessage(a *alert.Episode) bool {
-	return slices.ContainsFunc(s.receivers, func(r *receiver) bool {
-		told := r.told[a.ID]
-		isForNextMessage := told.hasMissed(a) && s.isOpen(a.CauseID, r)
-		return told.needsMessage() || isForNextMessage
-	})
-}
-
-// isOpen reports whether a receiver takes a cause for present on any node.
-func (s *Sender) isOpen(cause string, r *receiver) bool {
-	for id, a := range s.alerts {
-		if a.CauseID == cause && r.told[id].isOpen() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.receivers, func(r *receiver) bool { return r.told[a.ID].needsMessage() })
 }
 
 // groupByCause returns the alerts of each cause. What began first comes first.

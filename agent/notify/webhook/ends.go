@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/common/model"
+
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 )
@@ -31,7 +33,38 @@ func (r *receiver) withRecordedEnds(ctx context.Context, news []alertNews, now t
 		}
 		news[i].Episode = &corrected
 	}
-	return news
+	return append(news, missedNodes(events, news)...)
+}
+
+// missedNodes returns, for the last message about a cause, the nodes that had it only between two messages.
+func missedNodes(events []history.Event, news []alertNews) (missed []alertNews) {
+	first := slices.MinFunc(news, func(a, b alertNews) int { return a.StartsAt.Compare(b.StartsAt) })
+	goesOn := slices.ContainsFunc(news, func(a alertNews) bool { return !a.isOver })
+	if goesOn || first.Place().Node == "" {
+		return nil
+	}
+	var nodes []string
+	for i := range events {
+		if events[i].ID == first.CauseID && events[i].Kind == history.Cause {
+			nodes = append(nodes, events[i].Nodes...)
+		}
+	}
+	slices.Sort(nodes)
+	for _, node := range slices.Compact(nodes) {
+		place := alert.Place{Cause: first.CauseID, Node: node}
+		stay := lastStay(events, place)
+		isNamed := slices.ContainsFunc(news, func(a alertNews) bool { return a.Place() == place })
+		if isNamed || !stay.To.After(first.StartsAt) || len(news)+len(missed) >= maxNamedNodes {
+			continue
+		}
+		labels := first.Labels.Merge(model.LabelSet{"node": model.LabelValue(node)})
+		episode := &alert.Episode{
+			Alert:   alert.Alert{Labels: labels, Annotations: model.LabelSet{"summary": alert.Summary(labels)}},
+			CauseID: first.CauseID, StartsAt: stay.From, SeenAt: stay.To,
+		}
+		missed = append(missed, alertNews{episode, true})
+	}
+	return missed
 }
 
 // lastStay returns the last time at which a cause was in a place. It has no end if there is none, or if one goes on.

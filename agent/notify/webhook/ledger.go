@@ -57,11 +57,6 @@ func (t told) needsRepeat() bool { return t.Unanswered > t.settled() }
 // needsMessage reports whether the receiver has to get another message about the alert, sooner or later.
 func (t told) needsMessage() bool { return t.isOpen() || t.needsRepeat() }
 
-// hasMissed reports whether an alert was due, and has gone before a message named it.
-func (t told) hasMissed(a *alert.Episode) bool {
-	return !a.IsPresent && !t.needsMessage() && a.LastDue.After(t.changedAt)
-}
-
 // stepTo returns the step of a message that says whether the alert is over.
 func (t told) stepTo(isOver bool) step {
 	if t.isOpen() == isOver {

@@ -145,10 +145,9 @@ func (r *receiver) selectNews(alerts []*alert.Episode, now time.Time) (news []al
 		if a.IsSilenced && !told.needsMessage() {
 			continue
 		}
-		isMissed := told.hasMissed(a)
-		hasEnded := !told.isOpen() && !a.IsPresent && !isMissed
+		hasEnded := !told.isOpen() && !a.IsPresent
 		isAbsent := hasEnded || a.IsOver(told.absence(), now)
-		if told.needsMessage() || a.IsPresent || isMissed {
+		if told.needsMessage() || a.IsPresent {
 			news = append(news, alertNews{a, isAbsent})
 			isOver = isOver && isAbsent
 		}
@@ -187,9 +186,6 @@ func (r *receiver) note(news []alertNews, kind messageKind, err error, now time.
 	}
 	r.isUnsaved = true
 	for _, a := range news {
-		if a.isOver && r.told[a.ID].hasMissed(a.Episode) {
-			r.told.settle(a.ID, false, now) // this message has told its beginning, too
-		}
 		if err == nil || kind == repeatedMessage {
 			r.told.settle(a.ID, a.isOver, now)
 		} else {

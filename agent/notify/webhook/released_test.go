@@ -158,7 +158,7 @@ func TestReleasedMessages(t *testing.T) {
 			t.Fatal(err)
 		}
 		if in.otherOpen == 0 { // otherwise the sample has more than this incident
-			alerttest.CompareJSON(t, alerttest.WithOwnLinks(v.Read(t, "webhooks.json")), stored, "lastDue")
+			alerttest.CompareJSON(t, alerttest.WithOwnLinks(v.Read(t, "webhooks.json")), stored, "")
 		}
 	})
 }

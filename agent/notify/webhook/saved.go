@@ -39,7 +39,7 @@ func (s *Sender) restore(now time.Time) {
 	}
 }
 
-// save writes the state if a receiver has been told something since, or may have to be told of a further alert.
+// save writes the state if a receiver has been told something since.
 func (s *Sender) save() {
 	isUnsaved := false
 	state := savedState{Told: map[string]ledger{}}
@@ -47,15 +47,11 @@ func (s *Sender) save() {
 		isUnsaved = isUnsaved || r.isUnsaved
 		state.Told[r.name] = r.told
 	}
-	wereDue := 0
+	if !isUnsaved {
+		return
+	}
 	for _, a := range s.alerts {
 		state.Alerts = append(state.Alerts, *a)
-		if !a.LastDue.IsZero() {
-			wereDue++
-		}
-	}
-	if !isUnsaved && wereDue == s.savedDue {
-		return
 	}
 	content, err := json.Marshal(state)
 	if err == nil {
@@ -65,7 +61,6 @@ func (s *Sender) save() {
 		for _, r := range s.receivers {
 			r.isUnsaved = false
 		}
-		s.savedDue = wereDue
 		s.saveFailures.Clear()
 		return
 	}

@@ -59,7 +59,6 @@ type Sender struct {
 	receivers []*receiver
 	changed   chan struct{}
 
-	savedDue     int // how many alerts in the file were due
 	saveFailures logging.Reasons
 	disk         blocking.Disk
 }
