@@ -40,7 +40,7 @@ func historyOfMonth(t testing.TB, incidents int) *history.History {
 	cancel()
 	h.Run(ended) // creates the file
 	first := time.Now().Add(-history.Retention)
-	events := []history.Event{{Kind: history.Running, Span: diagnosis.Span{From: first, To: time.Now()}}}
+	events := []history.Event{{Kind: history.Running, Span: diagnosis.Span{From: first, To: time.Now().Add(time.Hour)}}}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range incidents * 10 {
 		from := first.Add(history.Retention/time.Duration(incidents+1)*time.Duration(i/10+1) + time.Duration(random.Int64N(int64(time.Minute))))
@@ -182,7 +182,7 @@ func BenchmarkJoin(b *testing.B) {
 func runUntilComplete(b *testing.B, histories []*history.History, incidents int) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(b.Context(), 2*time.Minute)
 	defer cancel()
 	for _, h := range histories {
 		running.Go(func() { h.Run(ctx) })
