@@ -3,6 +3,7 @@ package history
 import (
 	"database/sql"
 	"maps"
+	"slices"
 	"time"
 )
 
@@ -53,13 +54,13 @@ func (f *eventFile) insertOwn(tx *sql.Tx, e Event) error {
 	if c.isSplit {
 		e.Incident += splitSuffix
 	}
-	wasOver := !c.restSince.IsZero() && !e.outlasts(c.restSince)
+	wasOver := !c.restSince.IsZero() && !e.outlasts(latest(c.restSince, c.cut.Add(noticeTime))) && !e.hasStayAfter(c.cut)
 	switch {
 	case c.stored != nil && wasOver:
 		return deleteRow(tx, c.stored.From.UnixMicro())
 	case c.stored != nil:
 		return insertEvent(tx, c.apply(e))
-	case !e.End().IsZero():
+	case !e.End().IsZero() && !e.hasStayAfter(c.cut):
 		return nil
 	}
 	e.beginAt(c.cut)
@@ -75,10 +76,14 @@ func (f *eventFile) insertOwn(tx *sql.Tx, e Event) error {
 func (c *correction) apply(e Event) Event {
 	e.From = c.stored.From
 	e.Since = c.stored.Since
-	e.overlay(c.stored, Range{To: c.cut}, &scope{})
+	e.takeSpans(c.stored, Range{To: c.cut})
+	stays := replace(periodsOfStays(e.Stays), periodsOfStays(c.stored.Stays), Range{To: c.cut})
+	wasOver := func(p period) bool { return p.From.Equal(c.cut) && p.To.Sub(c.cut) <= noticeTime }
+	e.Stays = toStays(slices.DeleteFunc(stays, wasOver))
 	e.addFindings(c.stored)
 	if !e.isOngoing() {
 		e.endAt(latest(e.To, latest(e.From, c.stored.To)))
 	}
+	e.fitToStays()
 	return e
 }

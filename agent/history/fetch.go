@@ -247,8 +247,10 @@ func (f *fetcher) followUpLater() {
 
 // fetchGap asks for the parts of a gap that are still missing.
 func (f *fetcher) fetchGap(ctx context.Context, n *need, peer string) (isDone bool, err error) {
+	n.from = n.From
 	n.cut = n.To
 	for _, r := range n.missing {
+		r.From = r.From.Add(-noticeTime) // this node may not have noticed what had just ended
 		err := f.fetch(ctx, peer, r, n.scope, func(events []Event) {
 			n.missing = without(n.missing, timesOf(events, (*Event).isRun)...)
 			f.addSilences(events) // the other node may not have fetched them yet
@@ -262,10 +264,11 @@ func (f *fetcher) fetchGap(ctx context.Context, n *need, peer string) (isDone bo
 
 // fetchSilence asks a node that was silent. It also knows about the others, unless they were silent for it, too.
 func (f *fetcher) fetchSilence(ctx context.Context, n *need, peer string) (isDone bool, err error) {
+	n.from = n.From
 	n.cut = n.To
 	unrecorded := []Range{n.Range}
 	unheard := map[string]bool{}
-	err = f.fetch(ctx, peer, n.Range, n.scope, func(events []Event) {
+	err = f.fetch(ctx, peer, Range{From: n.From.Add(-noticeTime), To: n.To}, n.scope, func(events []Event) {
 		unrecorded = without(unrecorded, timesOf(events, (*Event).isRun)...)
 		for i := range events {
 			if e := &events[i]; e.Kind == Silent && len(e.Nodes) == 1 {
@@ -296,7 +299,7 @@ func (f *fetcher) fetchEnds(ctx context.Context, peer string) (isDone bool, err 
 	}
 	times := timesOf(open, func(*Event) bool { return true })
 	for _, r := range times[max(0, len(times)-quickAttempts):] {
-		if err := f.fetch(ctx, peer, r, scope{kind: ofEnds, cut: r.To}, f.addSilences); err != nil {
+		if err := f.fetch(ctx, peer, r, scope{kind: ofEnds, from: r.From, cut: r.To}, f.addSilences); err != nil {
 			return false, err
 		}
 	}

@@ -22,6 +22,7 @@ const (
 type scope struct {
 	kind  needKind
 	nodes []string  // of a silence, sorted
+	from  time.Time // when this node stopped seeing them
 	cut   time.Time // from when on this node has seen everything itself
 }
 

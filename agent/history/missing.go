@@ -32,9 +32,17 @@ func missingEvent(from, to time.Time, why string) Event {
 // Omissions returns a sentence for each time of which events are missing. ParseTime reads its times.
 func Omissions(events []Event) (sentences []string) {
 	for i := range events {
-		if e := &events[i]; e.Kind == Missing {
-			sentences = append(sentences, fmt.Sprintf("Incomplete from %s to %s UTC: %s.", FormatTime(e.From), FormatTime(EndOfMinute(e.To)), text.Clip(e.Text, 200)))
+		e := &events[i]
+		if e.Kind != Missing {
+			continue
 		}
+		from := FormatTime(e.From)
+		to := FormatTime(EndOfMinute(e.To))
+		if e.IsGap() { // a whole minute could include recorded events
+			from = e.From.UTC().Format(time.DateTime)
+			to = e.To.UTC().Format(time.DateTime)
+		}
+		sentences = append(sentences, fmt.Sprintf("Incomplete from %s to %s UTC: %s.", from, to, text.Clip(e.Text, 200)))
 	}
 	return sentences
 }

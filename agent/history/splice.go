@@ -14,43 +14,35 @@ var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // absorb makes a fetched event replace a stored one. It keeps what only that one knows.
 func (e *Event) absorb(stored *Event) {
-	if end := e.End(); e.isOngoing() && !stored.isOngoing() && !stored.To.Before(end) {
-		e.overlay(stored, Range{From: end, To: forever}, &scope{})
+	stays := periodsOfStays(stored.Stays)
+	if !e.isOngoing() && stored.isOngoing() {
+		stays = clip(stays, Range{To: latest(e.To, stored.LastKnown)})
+	}
+	isSeenLonger := !stored.isOngoing() && e.isOngoing() && !stored.To.Before(e.End())
+	hasRecoveredEarlier := len(stays) == 0 && !stored.isOngoing() && !stored.Vanished && e.End().After(stored.To)
+	if isSeenLonger || hasRecoveredEarlier {
 		e.endAt(stored.To)
 		e.Vanished = stored.Vanished
 	}
-	e.takeBeginning(stored, e.Start())
+	e.takeBeginning(stored)
+	e.addStays(stays)
 	e.addFindings(stored)
 }
 
-// takeBeginning takes the time before start from another event, if that has begun clearly earlier.
-func (e *Event) takeBeginning(other *Event, start time.Time) {
-	if start.Sub(other.Start()) > slack {
-		e.overlay(other, Range{To: start}, &scope{})
+// takeBeginning takes the time before its own from another event, if that has begun clearly earlier.
+func (e *Event) takeBeginning(other *Event) {
+	if e.Start().Sub(other.Start()) > slack {
+		e.takeSpans(other, Range{To: e.Start()})
 		e.beginWith(other)
 	}
 }
 
-// continueFrom takes the time before the cut from a fetched event.
-func (e *Event) continueFrom(fetched *Event, cut time.Time) {
-	e.overlay(fetched, Range{From: fetched.Start().Add(-slack), To: cut}, &scope{})
+// continueFrom adds a fetched event, whose status counts for the time r.
+func (e *Event) continueFrom(fetched *Event, r Range) {
+	e.takeSpans(fetched, r)
+	e.addStays(clip(periodsOfStays(fetched.Stays), Range{To: cmp.Or(fetched.End(), forever)}))
 	e.beginWith(fetched)
 	e.addFindings(fetched)
-}
-
-// addOtherNodes takes from a fetched event what happened on the nodes that were silent. This node has seen the rest.
-func (e *Event) addOtherNodes(fetched *Event, s *scope) {
-	own := *e
-	e.overlay(fetched, Range{From: fetched.Start().Add(-slack), To: s.cut}, s)
-	if len(own.Spans) > 0 {
-		ownTime := Range{From: own.Start(), To: cmp.Or(own.To, forever)}
-		e.Spans = toSpans(replace(periodsOfSpans(fetched.Spans), periodsOfSpans(own.Spans), ownTime))
-	}
-	e.beginWith(fetched)
-	e.addFindings(fetched)
-	if !e.isOngoing() {
-		e.endAt(latest(e.To, earlier(fetched.End(), s.cut)))
-	}
 }
 
 func (e *Event) beginWith(other *Event) {
@@ -70,6 +62,9 @@ func (e *Event) endAt(t time.Time) {
 	e.To = t
 	e.LastKnown = time.Time{}
 	e.limitTo(Range{To: t})
+	if len(e.Spans) > 0 {
+		e.Spans[len(e.Spans)-1].To = t
+	}
 }
 
 func (e *Event) limitTo(r Range) {
@@ -108,10 +103,7 @@ func (e *Event) restrictTo(s *scope) {
 	if len(e.Stays) == 0 {
 		return
 	}
-	var extent Range
-	for _, p := range periodsOfStays(e.Stays) {
-		extent = Range{From: earlier(extent.From, p.From), To: latest(extent.To, p.To)}
-	}
+	extent := extentOf(periodsOfStays(e.Stays))
 	if extent.From.After(e.From) {
 		e.beginAt(extent.From)
 	}
@@ -120,15 +112,9 @@ func (e *Event) restrictTo(s *scope) {
 	}
 }
 
-// overlay replaces the spans of a time by those of another event, and the stays of the nodes in the scope. Events
-// of earlier versions have neither.
-func (e *Event) overlay(other *Event, r Range, s *scope) {
-	if len(e.Stays) > 0 && len(other.Stays) > 0 {
-		kept := slices.DeleteFunc(periodsOfStays(e.Stays), func(p period) bool { return s.has(p.node) })
-		replaced := slices.DeleteFunc(periodsOfStays(e.Stays), func(p period) bool { return !s.has(p.node) })
-		e.Stays = toStays(joinPeriods(append(kept, replace(replaced, periodsOfStays(other.Stays), r)...)))
-	}
-	if len(e.Spans) > 0 && len(other.Spans) > 0 {
+// takeSpans replaces the spans of a time by those of another event. Events of earlier versions have none.
+func (e *Event) takeSpans(other *Event, r Range) {
+	if len(e.Spans) > 0 && len(other.Spans) > 0 && r.From.Before(r.To) {
 		e.Spans = toSpans(replace(periodsOfSpans(e.Spans), periodsOfSpans(other.Spans), r))
 	}
 }

@@ -9,8 +9,8 @@ import (
 // splitSuffix makes the ID of another incident.
 const splitSuffix = "+"
 
-// union joins fetched events with stored ones, so that each problem and each incident is there once. Until the cut the
-// other node is right, because this one did not see the problem. After it this node is.
+// union joins fetched events with stored ones, so that each problem and each incident is there once. After the cut,
+// only this node counts.
 type union struct {
 	*fetched
 	rows  []*row
@@ -49,6 +49,11 @@ func newUnion(piece *fetched, stored []*row) *union {
 	for _, e := range piece.events {
 		u.add(e, stored)
 	}
+	for _, r := range u.rows {
+		if r.isChanged {
+			r.fitToStays()
+		}
+	}
 	u.joinIncidents()
 	return u
 }
@@ -86,7 +91,7 @@ func (u *union) addRecordedTime(e Event) {
 	if u.kind != ofGap {
 		return
 	}
-	for _, r := range within([]Range{{From: e.From, To: e.To}}, u.during) {
+	for _, r := range within([]Range{{From: e.From, To: e.To}}, Range{From: u.from, To: u.cut}) {
 		e.From = r.From
 		e.To = r.To
 		u.rows = append(u.rows, &row{Event: e, isChanged: true})
@@ -109,39 +114,53 @@ func (u *union) isWanted(e *Event, same []*row) bool {
 func (u *union) join(e Event, same []*row) {
 	for _, r := range same {
 		u.link(&e, r)
-		isPartlySeen := slices.ContainsFunc(r.Nodes, func(node string) bool { return !u.has(node) })
+	}
+	if i := slices.IndexFunc(same, func(r *row) bool { return r.tellsAllOf(&e) }); i >= 0 {
+		same[i].isRest = false
+		return
+	}
+	for _, r := range same {
+		r.isChanged = r.correctStays(&e, &u.scope) || r.isChanged
+	}
+	for _, r := range same {
+		e.dropStaysOf(&r.Event)
+	}
+	for _, r := range same {
+		isPartlySeen := r.isOwn() && slices.ContainsFunc(r.Nodes, func(node string) bool { return !u.has(node) })
 		bothGoOn := r.isOngoing() && e.isOngoing()
 		continuesHere := r.isOwn() && (r.outlasts(u.cut) || bothGoOn)
+		r.isChanged = true
 		switch {
-		case r.tellsAllOf(&e):
-			r.isRest = false
-			return
 		case isPartlySeen:
-			r.addOtherNodes(&e, &u.scope)
-			r.isChanged = true
+			r.continueFrom(&e, Range{To: r.Start()})
 			return
 		case !continuesHere:
 			e.absorb(&r.Event)
 			r.isRemoved = true
-		case e.endedBefore(u.cut): // it has ended and come back while this node did not see it
-			rest := r.Event
-			e.takeBeginning(&rest, e.Start())
-			r.beginAt(u.cut)
-			r.isRest = true
-			r.isChanged = true
-			if r.Incident != "" && !u.goesOn[e.Incident] {
-				r.Incident += splitSuffix
-				r.isSplit = true
-			}
+		case e.endedBefore(u.cut) && r.Start().Before(u.cut) && !r.lastsAcross(u.cut):
+			u.split(r, &e)
 		default:
 			r.cut = latest(u.cut, earlier(r.From, e.End()))
-			r.continueFrom(&e, r.cut)
+			r.continueFrom(&e, Range{From: e.Start(), To: earlier(r.cut, e.End())})
 			r.isRest = false
-			r.isChanged = true
 			return
 		}
 	}
 	u.rows = append(u.rows, &row{Event: e, isChanged: true})
+}
+
+// split gives the time before the cut to a fetched event: the problem has ended and come back unseen.
+func (u *union) split(r *row, e *Event) {
+	e.takeBeginning(&r.Event)
+	e.addStays(clip(periodsOfStays(r.Stays), Range{To: u.cut}))
+	e.addFindings(&r.Event)
+	r.beginAt(u.cut)
+	r.isRest = true
+	r.isRemoved = !r.isOngoing() && !r.To.After(u.cut.Add(noticeTime)) && len(r.Stays) == 0
+	if r.Incident != "" && !u.goesOn[e.Incident] {
+		r.Incident += splitSuffix
+		r.isSplit = true
+	}
 }
 
 func (u *union) link(e *Event, r *row) {

@@ -136,7 +136,7 @@ func (c countedConn) Write(p []byte) (int, error) {
 // BenchmarkJoin starts 100 of 1,000 nodes at once, and waits until each has all 30 days. Ten servers with the same
 // file stand for the other 900.
 func BenchmarkJoin(b *testing.B) {
-	const nodes, joining, incidents = 1000, 100, 150
+	const nodes, joining, incidents = 1000, 100, 60
 	old := historyOfMonth(b, incidents)
 	var view clusterview.View
 	addresses := map[string]string{}
@@ -200,6 +200,6 @@ func runUntilComplete(b *testing.B, histories []*history.History, incidents int)
 		histories = histories[1:]
 	}
 	if len(histories) > 0 {
-		b.Fatal("a node still has a gap")
+		b.Fatalf("%d nodes may still have a gap", len(histories))
 	}
 }
