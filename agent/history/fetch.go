@@ -308,6 +308,7 @@ func (f *fetcher) fetchEnds(ctx context.Context, peer string) (isDone bool, err 
 
 // fetch stores what a node knows of a time, the oldest piece first. It calls stored with the events of each.
 func (f *fetcher) fetch(ctx context.Context, peer string, r Range, s scope, stored func([]Event)) error {
+	whole := r
 	for r.From.Before(r.To) && wake.Sleep(ctx, piecePause) {
 		asked := time.Now()
 		requestCtx, cancel := context.WithTimeout(ctx, fetchTimeout)
@@ -318,7 +319,7 @@ func (f *fetcher) fetch(ctx context.Context, peer string, r Range, s scope, stor
 		}
 		events := piece.adopt(peer, asked, time.Now())
 		covered := Range{From: r.From, To: r.From.Add(min(max(piece.Length, slack), r.To.Sub(r.From)))}
-		if err := f.history.storeFetched(ctx, &fetched{events: events, during: covered, scope: s}); err != nil {
+		if err := f.history.storeFetched(ctx, &fetched{events: events, during: covered, whole: whole, scope: s}); err != nil {
 			return err
 		}
 		stored(events)

@@ -36,7 +36,8 @@ func (s *scope) has(node string) bool {
 type fetched struct {
 	scope
 	events []Event // the oldest first
-	during Range
+	during Range   // the time of the piece
+	whole  Range   // that of all pieces
 	done   chan error
 }
 

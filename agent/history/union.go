@@ -91,7 +91,7 @@ func (u *union) addRecordedTime(e Event) {
 	if u.kind != ofGap {
 		return
 	}
-	for _, r := range within([]Range{{From: e.From, To: e.To}}, Range{From: u.from, To: u.cut}) {
+	for _, r := range within([]Range{{From: e.From, To: e.To}}, u.whole) {
 		e.From = r.From
 		e.To = r.To
 		u.rows = append(u.rows, &row{Event: e, isChanged: true})
