@@ -113,7 +113,7 @@ func (w *incidentWriter) writeSummary() {
 	case hasVanished(w.main) || slices.ContainsFunc(w.incident.Problems(), hasVanishedLast):
 		w.item("Ended", "not confirmed. It was last reported at "+end+", but no check has found all of it OK again: a node or a check was removed, or it was muted.")
 		lasted = "at least " + lasted
-	case w.lacksRecord(history.Range{From: to.Add(-choiceTolerance), To: to}):
+	case w.lacksRecord(w.during) && w.lacksRecord(history.Range{From: to.Add(-choiceTolerance), To: to}):
 		w.item("Ended", end+" or earlier")
 	default:
 		w.item("Ended", end)

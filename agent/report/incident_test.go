@@ -58,6 +58,7 @@ func brokenKubelet(nodes ...string) history.Event {
 
 func repairedIncident() []history.Event {
 	return []history.Event{
+		edit("/long-before.yaml", "edited", -300, "n1"),
 		edit("/before.yaml", "edited", -30, "n1"),
 		edit("/k.yaml", "driver from a to b", -20, "n1"),
 		brokenKubelet("n1"),
@@ -116,6 +117,7 @@ Probably the change below. It concerns what had been changed before the problem,
 
 ## Timeline
 
+- 08:59:30 **Changed, with no known link to the incident:** '/before.yaml' (edited) on 'n1'
 - 08:59:40 **Changed:** '/k.yaml' (driver from a to b) on 'n1'
 - 09:00:00 **Cause began:** kubelet does not answer ('n1')
 - 09:00:40 **Problem began:** dns fails ('n1' and 'n2')
@@ -165,6 +167,7 @@ func TestReportSaysWhatIsNotKnown(t *testing.T) {
 		"vanished":       {of(vanished), "not confirmed. It was last reported at 2026-12-24 09:30:00 UTC, but no check has found all of it OK again: a node or a check was removed, or it was muted.\n- **Lasted:** at least 30 min"},
 		"lost events":    {of(ended, missing(60, 120)), whole + partly + "09:01 to 2026-12-24 09:02 UTC: the disk is full."},
 		"gap at the end": {of(ended, missing(60, 1790)), "2026-12-24 09:30:00 UTC or earlier\n- **Lasted:** 30 min" + partly + "09:01 to 2026-12-24 09:30 UTC: the disk is full."},
+		"earlier gap":    {of(cause("etcd", 0, 60, "n1"), missing(-600, -10)), "2026-12-24 09:01:00 UTC\n- **Lasted:** 60 s"},
 		"later gap":      {of(ended, missing(2400, 2500)), whole},
 	} {
 		want := "- **Worst status:** critical\n- **Began:** 2026-12-24 09:00:00 UTC\n- **Ended:** " + tc.want

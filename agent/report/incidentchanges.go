@@ -10,8 +10,8 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
-// repairTime is how long a program may take to work again after it was repaired.
-const repairTime = change.TrialTime + change.LateGrace
+// effectTime is how long a change may take to break or to repair something.
+const effectTime = change.TrialTime + change.LateGrace
 
 // isOfThing reports whether an event is a change of what a hint names, on one of its nodes. Version 0.3.0 stores no kind.
 func isOfThing(e *history.Event, hint *diagnosis.ChangeHint) bool {
@@ -27,7 +27,7 @@ func isOfThing(e *history.Event, hint *diagnosis.ChangeHint) bool {
 func (w *incidentWriter) writeEnding() {
 	p := w.main
 	end, _ := w.incident.Ends()
-	outlasts := func(other history.Problem) bool { return other.To.Sub(p.To) > repairTime }
+	outlasts := func(other history.Problem) bool { return other.To.Sub(p.To) > effectTime }
 	if end.IsZero() || p.Vanished || slices.ContainsFunc(w.incident.Causes, outlasts) {
 		return
 	}
@@ -76,7 +76,7 @@ func (w *incidentWriter) repairsOf(hint *diagnosis.ChangeHint) (repairs []histor
 			return nil
 		}
 		repairs = append(repairs, repair)
-		endedSoon = endedSoon || p.To.Sub(repair.To) <= repairTime
+		endedSoon = endedSoon || p.To.Sub(repair.To) <= effectTime
 	}
 	if !endedSoon {
 		return nil
@@ -85,7 +85,7 @@ func (w *incidentWriter) repairsOf(hint *diagnosis.ChangeHint) (repairs []histor
 }
 
 // changeEntries returns the changes that the causes show, later ones of the same things, and what else was changed on
-// the nodes of the incident while it lasted.
+// the nodes of the incident shortly before it or while it lasted.
 func (w *incidentWriter) changeEntries() (entries []timelineEntry) {
 	hints := slices.Clone(w.main.Hints.Changes)
 	for i := range w.incident.Causes {
@@ -108,9 +108,10 @@ func (w *incidentWriter) changeEntries() (entries []timelineEntry) {
 			isLater := isDuring || e.To.After(hint.Time)
 			return isOfThing(&e, &hint) && (isItself || isLater)
 		})
+		isNear := e.To.After(w.during.From.Add(-effectTime))
 		if isLinked {
 			linked = append(linked, e)
-		} else if isDuring && nodes[e.Nodes[0]] {
+		} else if isNear && nodes[e.Nodes[0]] {
 			others = append(others, e)
 		}
 	}
