@@ -173,6 +173,7 @@ func (f *fetcher) postpone(n *need) {
 		f.remove(n)
 	case n.kind == ofSilence:
 		n.To = n.due
+		n.nodes = slices.Clone(n.toAsk) // this node sees the others
 	}
 }
 

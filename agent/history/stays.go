@@ -13,12 +13,13 @@ func (p period) overlaps(other period) bool {
 }
 
 // correctStays compares the stays that both nodes have, and reports whether it has changed one. A node that does not
-// see a problem learns of its beginning and its end too late, so the earlier times count. If a stay has ended
-// and this node still has it, it has come back by the cut.
-func (e *Event) correctStays(fetched *Event, s *scope) (isChanged bool) {
+// see a problem learns of its beginning and its end too late, so the earlier times count. An end does not count
+// if its node was silent then. If a stay has ended and this node still has it, it has come back by the cut.
+func (e *Event) correctStays(fetched *Event, s *scope, blind []period) (isChanged bool) {
 	cut := s.cut
 	stays := periodsOfStays(e.Stays)
 	for _, other := range periodsOfStays(fetched.Stays) {
+		isEndSeen := !slices.ContainsFunc(blind, period{Range: Range{From: other.To, To: other.To}, node: other.node}.overlaps)
 		isFirst := true
 		for i := range len(stays) {
 			own := stays[i]
@@ -30,9 +31,11 @@ func (e *Event) correctStays(fetched *Event, s *scope) (isChanged bool) {
 			}
 			isFirst = false
 			hasEndedUnseen := other.To.After(s.from.Add(-noticeTime/2)) && other.To.Before(cut)
-			isLate := hasEndedUnseen && own.To.Sub(other.To) > slack && !fetched.Vanished
+			isLate := isEndSeen && hasEndedUnseen && own.To.Sub(other.To) > slack && !fetched.Vanished
 			hasVanished := e.Vanished && own.To.Equal(e.To)
-			isEarly := hasVanished && other.To.Sub(own.To) > slack
+			endedWithSilence := s.kind == ofSilence && own.To.Sub(cut.Add(-catchUpTime)).Abs() <= slack
+			isOwnEndUnsure := hasVanished || endedWithSilence
+			isEarly := isEndSeen && isOwnEndUnsure && other.To.Sub(own.To) > slack
 			if isLate || isEarly {
 				stays[i].To = other.To
 			}

@@ -16,6 +16,8 @@ type union struct {
 	rows  []*row
 	byKey map[eventKey][]*row // without the new ones
 
+	blind []period // when nodes were silent for the other node
+
 	links    map[string][]link // by fetched incident
 	goesOn   map[string]bool   // the fetched incidents that were not over at the cut
 	renamed  map[string]string // stored incidents that are part of another one
@@ -42,8 +44,12 @@ func newUnion(piece *fetched, stored []*row) *union {
 		u.byKey[r.counterpartKey()] = append(u.byKey[r.counterpartKey()], r)
 	}
 	for i := range piece.events {
-		if e := &piece.events[i]; !e.endedBefore(piece.cut) {
+		e := &piece.events[i]
+		if !e.endedBefore(piece.cut) {
 			u.goesOn[e.Incident] = true
+		}
+		if e.Kind == Silent && len(e.Nodes) == 1 {
+			u.blind = append(u.blind, period{Range: Range{From: e.Start(), To: e.End().Add(slack)}, node: e.Nodes[0]})
 		}
 	}
 	for _, e := range piece.events {
@@ -120,7 +126,7 @@ func (u *union) join(e Event, same []*row) {
 		return
 	}
 	for _, r := range same {
-		r.isChanged = r.correctStays(&e, &u.scope) || r.isChanged
+		r.isChanged = r.correctStays(&e, &u.scope, u.blind) || r.isChanged
 	}
 	for _, r := range same {
 		e.dropStaysOf(&r.Event)
