@@ -29,7 +29,7 @@ func (g *Group) Findings() iter.Seq[Finding] {
 
 // HasResultsOf reports whether the node is up and has run a check, so that a problem which it does not report is over.
 func (n *Node) HasResultsOf(check string) bool {
-	mayHaveRun := n.checks == "" || slices.Contains(strings.Fields(n.checks), check)
+	mayHaveRun := n.WithResults == "" || slices.Contains(strings.Fields(n.WithResults), check)
 	return n.Up && n.Reason == "" && mayHaveRun
 }
 

@@ -25,8 +25,8 @@ func TestRunningTimes(t *testing.T) {
 
 		var r run
 		var stored []Event
-		for _, minute := range []time.Duration{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 20} { // frozen for 9 minutes
-			stored = append(stored, r.tick(begin.Add(minute*time.Minute))...)
+		for _, minute := range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 20} { // frozen for 9 minutes
+			stored = append(stored, r.tick(begin.Add(time.Duration(minute)*time.Minute))...)
 		}
 		want = []string{"running[]  ok 0s-0s", "running[]  ok 0s-10m0s", "running[]  ok 0s-11m0s", "running[]  ok 20m0s-20m0s"}
 		if got := describeEvents(begin, stored); !slices.Equal(got, want) {

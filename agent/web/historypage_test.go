@@ -119,7 +119,7 @@ func TestIncompleteHistory(t *testing.T) {
 }
 
 // unscannedHistory has a node that cannot scan a directory.
-type unscannedHistory struct{ crowdedHistory }
+type unscannedHistory struct{}
 
 func (unscannedHistory) Read(context.Context, history.Query) (json.RawMessage, error) {
 	return json.RawMessage(`[{"kind": "missing", "subject": "changes", "nodes": ["cp-1"], "status": "unknown",
