@@ -73,6 +73,7 @@ Other paths:
 | ` + "`GET /api/v1/can-stop?node=NAME`, `/can-stop` | [whether nodes may go down](maintenance.md#ask), as JSON or text: 200, or 503 with the reasons" + ` |
 | ` + "`GET /api/v1/differences` | how the nodes differ: a list of `kind`, `name` and `variants`, each with `value` and `nodes`" + ` |
 | ` + "`GET /history`, `/differences`, `/network`, `/runbooks/`, `/runbooks/NAME`" + ` | other pages, also as text: see [the status page](usage.md#the-status-page) |
+| ` + "`GET /report?at=TIME&cause=NAME`" + ` | [the report of an incident](usage.md#reports), as a page or as Markdown; 404 if there is none. Both parameters are optional |
 | ` + "`GET /names?filter=WORDS`" + ` | the names of the nodes that a filter selects, one per line |
 | ` + "`GET /measurements?node=NAME`" + ` | the measurements that ` + "`grapevine status NODE`" + ` shows: a JSON list of check, subject and text |
 | ` + "`GET /-/healthy`" + ` | 200 while the agent runs |
