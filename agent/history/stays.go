@@ -21,7 +21,7 @@ func (e *Event) correctStays(fetched *Event, s *scope, blind []period) (isChange
 	for _, other := range periodsOfStays(fetched.Stays) {
 		isEndSeen := !slices.ContainsFunc(blind, period{Range: Range{From: other.To, To: other.To}, node: other.node}.overlaps)
 		isFirst := true
-		for i := range len(stays) {
+		for i := range stays {
 			own := stays[i]
 			if !own.overlaps(other) {
 				continue
