@@ -159,11 +159,15 @@ test-release: build $(BIN)/nfpm $(BIN)/cyclonedx-gomod $(BIN)/etcd $(BIN)/etcdct
 test-k3s: build $(BIN)/k3s $(BIN)/k3s-files.tar $(BIN)/coredns packages ## Inject faults into clusters of the real k3s, which takes long to build (ONLY=sqlite/healthy HEALTHY=30m RECORD=1)
 	GRAPEVINE_TEST=k3s $(GO) test -count=1 -v -timeout 2h -run '^TestK3s$$/$(ONLY)' ./test/k3s -args -healthy=$(or $(HEALTHY),1m) $(if $(RECORD),-record)
 
+# These come on top of the seeds that make test runs.
+model_seeds := 19
+
 .PHONY: simulate
-simulate: ## Run whole clusters in virtual time: small ones with random faults, and a large one (SEED=N NODES=300)
+simulate: ## Run whole clusters in virtual time: small ones with random faults, and a large one (SEED=N SEEDS=1-9 NODES=300)
 	@mkdir -p $(BIN) && $(GO) test -c -o $(BIN)/mesh.test ./mesh
 	@echo $(or $(SEED),1 2 3 4 5 6 7 8 9 10) | xargs -n 1 -P 2 $(BIN)/mesh.test -test.run '^TestChaos$$' -seed
 	$(BIN)/mesh.test -test.run '^(TestCost|TestReturnAtAnotherAddress)$$' -test.v -nodes=$(or $(NODES),300)
+	$(GO) test -vet=off -count=1 ./test/model -seeds=$(or $(SEEDS),$(model_seeds))
 
 .PHONY: pictures
 pictures: packages ## Write the pictures of the status page to docs/images

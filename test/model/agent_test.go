@@ -1,0 +1,153 @@
+package model
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
+	"github.com/grapevine-mesh/grapevine/agent/schedule"
+	"github.com/grapevine-mesh/grapevine/collectors"
+	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/wake"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/network/neighbours"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
+	"github.com/grapevine-mesh/grapevine/mesh"
+	"github.com/grapevine-mesh/grapevine/mesh/meshtest"
+	"github.com/grapevine-mesh/grapevine/test/try"
+)
+
+// agent has the parts of package agent that need no real machine.
+type agent struct {
+	node    string
+	storage string
+	host    *meshtest.Host
+	stop    context.CancelFunc
+	parts   sync.WaitGroup
+
+	shared   *prometheus.Registry
+	mesh     *mesh.Mesh
+	schedule *schedule.Schedule
+	watch    *diagnosis.Watch
+	history  *history.History
+	webhooks *webhook.Sender
+}
+
+func addressOf(node string) netip.Addr {
+	return netip.AddrFrom4([4]byte{192, 0, 2, byte(1 + slices.Index(nodes, node))})
+}
+
+// listen creates the mesh, with the defaults of the flags.
+func (a *agent) listen(t *testing.T) {
+	cfg := mesh.Config{
+		Node: a.node, Cluster: "model", Version: "1.0.0",
+		Bind:            a.host.Addr().String() + ":7996",
+		Transport:       a.host.Addr().String() + ":7997",
+		StateFile:       filepath.Join(a.storage, "mesh.json"),
+		PublishInterval: 5 * time.Second, StaleAfter: 2 * time.Minute, ForgetAfter: 24 * time.Hour, MaxNodes: 100, KeepAll: 100,
+		Network: networkWithoutDNS{a.host}, Logger: log.NewNopLogger(), Registry: prometheus.NewRegistry(),
+	}
+	for _, server := range servers {
+		cfg.Join = append(cfg.Join, addressOf(server).String())
+	}
+	var err error
+	a.mesh, err = mesh.New(cfg)
+	try.Must(t, err)
+	try.Must(t, a.mesh.Listen("", ""))
+}
+
+type fetchFunc = func(ctx context.Context, node string, r history.Request) (history.Piece, error)
+
+// createParts connects the parts as the function of that name in package agent does.
+func (a *agent) createParts(receiver http.RoundTripper, fetch fetchFunc) {
+	logger := log.NewNopLogger()
+	empty := filepath.Join(a.storage, "empty")
+	a.shared = prometheus.NewRegistry()
+	a.schedule = schedule.New(schedule.Config{Checks: collectors.Checks, Env: check.Env{
+		Node: a.node, Files: nodefiles.Files{Proc: empty, Sys: empty, Root: empty}, NoLogs: true, Logger: logger, Mesh: meshWithoutPeers{a.mesh},
+	}})
+	a.watch = diagnosis.NewWatch(diagnosis.New(collectors.Faults()), a.view, "model", "1.0.0")
+	a.history = history.New(history.Config{
+		File: filepath.Join(a.storage, "history.db"), MaxSize: 100e6,
+		View: a.view, Fetch: fetch, ResultChanges: a.mesh.ResultChanges, Status: a.watch.Status, Logger: logger, Registry: prometheus.NewRegistry(),
+	})
+	a.watch.RestoreBegan = a.history.RestoreBegan
+	a.watch.Record = a.history.Record
+	a.webhooks = webhook.New(webhook.Config{
+		Targets: []webhook.Target{{URL: &url.URL{Scheme: "http", Host: "receiver.invalid"}}}, Client: &http.Client{Transport: receiver},
+		File: filepath.Join(a.storage, "webhooks.json"), Status: a.watch.Status, View: a.view, Past: a.history.Recent, Logger: logger, Shared: a.shared,
+	})
+}
+
+func (a *agent) startParts(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	a.stop = stop
+	a.parts.Go(func() { _ = a.mesh.Run(ctx) }) // an agent that is killed fails to leave
+	a.parts.Go(func() { _ = a.schedule.Run(ctx) })
+	a.parts.Go(func() { a.history.Run(ctx) })
+	a.parts.Go(func() { a.webhooks.Run(ctx) })
+	a.parts.Go(func() { a.publish(ctx, t) })
+}
+
+func (a *agent) view() clusterview.View {
+	a.mesh.AwaitRepair()
+	return a.mesh.View()
+}
+
+// publish publishes at the same moments as package agent.
+func (a *agent) publish(ctx context.Context, t *testing.T) {
+	for !a.schedule.FirstRoundEnded() {
+		if !wake.Sleep(ctx, 100*time.Millisecond) {
+			return
+		}
+	}
+	for {
+		due := time.After(a.mesh.Interval())
+		families, err := a.shared.Gather()
+		if err == nil {
+			schema, values := health.FromFamilies("1.0.0", "node", families)
+			err = a.mesh.Publish(health.Snapshot{Node: a.node, Schema: schema, Values: values, Results: a.schedule.Results(), Facts: a.schedule.Facts()})
+		}
+		if err != nil && ctx.Err() == nil {
+			t.Errorf("%s cannot publish: %v", a.node, err)
+		}
+		if !wake.Sleep(ctx, time.Second) {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-due:
+		case <-a.schedule.Changed():
+		case <-a.webhooks.Changed():
+		case <-a.mesh.PublishNow():
+			a.schedule.RunSoon("mesh")
+		}
+	}
+}
+
+// networkWithoutDNS implements mesh.Network.
+type networkWithoutDNS struct{ *meshtest.Host }
+
+func (networkWithoutDNS) Resolve(_ context.Context, name string) ([]netip.Addr, error) {
+	return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
+}
+
+// meshWithoutPeers implements check.Mesh.
+type meshWithoutPeers struct{ *mesh.Mesh }
+
+func (meshWithoutPeers) Peers() []neighbours.Peer { return nil }

@@ -1,0 +1,197 @@
+package model
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+// notice is what a message says about one alert.
+type notice struct {
+	Status      string
+	Labels      struct{ Cause, Node, Severity string }
+	StartsAt    time.Time
+	EndsAt      time.Time
+	Fingerprint string
+
+	sender string
+	sentAt second
+}
+
+func (n notice) isFiring() bool { return n.Status == "firing" }
+
+func (n notice) String() string {
+	text := fmt.Sprintf("%v from %s: %s %s %q on %q since %v", n.sentAt, n.sender, n.Status, n.Labels.Severity, n.Labels.Cause, n.Labels.Node, secondOf(n.StartsAt))
+	if !n.isFiring() {
+		text += fmt.Sprint(" until ", secondOf(n.EndsAt))
+	}
+	return text
+}
+
+// receiver is a webhook that all nodes reach, also during a partition.
+type receiver struct {
+	mu      sync.Mutex
+	notices []notice
+}
+
+type transport func(*http.Request) (*http.Response, error)
+
+func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+func (r *receiver) transportOf(sender string) transport {
+	return func(request *http.Request) (*http.Response, error) {
+		var message struct{ Alerts []notice }
+		if err := json.NewDecoder(request.Body).Decode(&message); err != nil {
+			return nil, err
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for _, n := range message.Alerts {
+			n.sender = sender
+			n.sentAt = now()
+			r.notices = append(r.notices, n)
+		}
+		return httptest.NewRecorder().Result(), nil
+	}
+}
+
+func (r *receiver) all() []notice {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.notices)
+}
+
+// openAt returns the alerts whose last message until a time says that they fire.
+func (r *receiver) openAt(at second) (open []notice) {
+	for _, n := range r.all() {
+		if n.sentAt > at {
+			break
+		}
+		open = slices.DeleteFunc(open, func(earlier notice) bool { return earlier.Fingerprint == n.Fingerprint })
+		if n.isFiring() {
+			open = append(open, n)
+		}
+	}
+	return open
+}
+
+func (r *receiver) open() []notice { return r.openAt(now()) }
+
+func (r *receiver) String() string {
+	var b strings.Builder
+	for _, n := range r.all() {
+		fmt.Fprintln(&b, n)
+	}
+	return b.String()
+}
+
+func (c *cluster) checkMessages() {
+	for _, th := range thingsOf(injectable) {
+		if th.status == health.Critical {
+			c.checkBeginnings(th)
+		}
+	}
+	for _, n := range c.receiver.all() {
+		if !n.isFiring() && kindOf(n.Labels.Cause) != nil {
+			c.checkEnd(n)
+		}
+	}
+	for _, n := range c.receiver.open() {
+		c.fail("never resolved", n, "all is repaired since %v", c.end())
+	}
+}
+
+// explanations returns what the diagnosis may take for the cause of a thing.
+func explanations(th thing) []thing {
+	switch th.kind {
+	case etcdMember:
+		return thingsOf([]*kind{etcdDisk})
+	case kubelet:
+		return []thing{{runtime, th.node}, {etcdDisk, th.node}}
+	case runtime, podNetwork:
+		return []thing{{etcdDisk, th.node}}
+	}
+	return nil
+}
+
+// isCause holds while a thing is broken, its agent runs, and nothing else may explain it. A partition explains the pod network.
+func (c *cluster) isCause(th thing) condition {
+	var explained []period
+	for _, other := range explanations(th) {
+		for _, p := range c.truth[other] {
+			explained = append(explained, period{p.from, p.to + recoveryTime})
+		}
+	}
+	for _, p := range c.partitions {
+		if th.kind == podNetwork {
+			explained = append(explained, period{p.from, p.to + recoveryTime})
+		}
+	}
+	return c.broken(th).and(steadily(c.runs(th.node))).and(not(during(explained)))
+}
+
+// names reports whether an alert tells the reader to look at a thing, or at what explains it.
+func (n notice) names(th thing) bool {
+	named := thing{kindOf(n.Labels.Cause), n.Labels.Node}
+	isMember := named.kind == lostQuorum && th.kind == etcdMember // its description lists the members
+	return named == th || isMember || slices.Contains(explanations(th), named)
+}
+
+// checkBeginnings looks for a message about each time at which a thing was a cause.
+func (c *cluster) checkBeginnings(th thing) {
+	namesIt := func(n notice) bool { return n.names(th) }
+	for _, p := range c.isCause(th).lasting(messageTime, now()) {
+		isKnown := slices.ContainsFunc(c.receiver.openAt(p.from+messageTime), namesIt)
+		isTold := slices.ContainsFunc(c.receiver.all(), func(n notice) bool {
+			return n.names(th) && n.sentAt >= p.from && secondOf(n.StartsAt) < p.to
+		})
+		if !isKnown && !isTold {
+			c.fail("no message", th, "it was a cause during %v", p)
+		}
+		due := p.from + messageTime + updateTime
+		if p.has(due) && !slices.ContainsFunc(c.receiver.openAt(due), namesIt) {
+			c.fail("late message", th, "it was a cause during %v, but no alert fires at %v", p, due)
+		}
+	}
+}
+
+// checkEnd checks an alert that is resolved.
+func (c *cluster) checkEnd(n notice) {
+	hasOtherSeverity := slices.ContainsFunc(c.receiver.openAt(n.sentAt), func(other notice) bool {
+		return other.Labels.Cause == n.Labels.Cause && other.Labels.Node == n.Labels.Node
+	})
+	if hasOtherSeverity {
+		return
+	}
+	end := secondOf(n.EndsAt)
+	isTrueEnd := false
+	for _, th := range thingsOf([]*kind{kindOf(n.Labels.Cause)}) {
+		if n.Labels.Node != "" && n.Labels.Node != th.node {
+			continue
+		}
+		if c.isStillBroken(th, n.sender, end, n.sentAt) {
+			c.fail("resolved while broken", th, "%v", n)
+			return
+		}
+		// A lost quorum ends for a node with the return of its member, and so it does for a side of a partition that has no other.
+		isOfMember := th.node == n.Labels.Node || c.isPartitioned(end)
+		hasMemberReturned := th.kind == lostQuorum && isOfMember && c.endsAt(thing{etcdMember, th.node}, end)
+		isTrueEnd = isTrueEnd || c.endsAt(th, end) || hasMemberReturned
+	}
+	if !isTrueEnd {
+		c.fail("wrong end", n, "nothing has ended then")
+	}
+}
+
+// endsAt reports whether a fault has ended at about a time, or the agent of its node could first find that out.
+func (c *cluster) endsAt(th thing, end second) bool {
+	wasBroken := c.mayLookBroken(th, c.seesAll(th.node, th)).ever(period{end - messageEnd, end + 1})
+	return wasBroken && !c.broken(th).throughout(period{end - confirmTime, end + earlyEnd + messageEnd})
+}
