@@ -48,7 +48,7 @@ func (s Silence) Matches(g *Group) bool {
 	return !needsOwnName && slices.Contains([]string{AllProblems, g.Check}, s.What)
 }
 
-// markSilenced gives the causes and the unexplained problems their silences. Effects notify nobody, so they get none.
+// markSilenced gives the causes and the unexplained problems their silences. Effects send no notification, so they get none.
 func (s *Status) markSilenced() {
 	for _, g := range s.Roots() {
 		g.Silences = s.silencesOf(g)

@@ -25,7 +25,8 @@ func (e *Event) isAboutSilence() bool {
 func (e *Event) isSameAs(other *Event) bool {
 	hasOneStatus := e.Incident == "" && other.Incident == ""
 	isSameState := e.Kind == other.Kind && e.Status == other.Status && e.Fault == other.Fault
-	return e.overlaps(other) && (isSameState || !hasOneStatus)
+	isAlike := isSameState || !hasOneStatus
+	return isAlike && e.overlaps(other)
 }
 
 // sharesNodeWith is also true if not all nodes are known.

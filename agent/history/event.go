@@ -119,7 +119,8 @@ func (e *Event) End() time.Time { return cmp.Or(e.To, e.LastKnown) }
 
 // isOfFault reports whether the event has this fault and lasting form. Version 0.2.0 stores no form.
 func (e *Event) isOfFault(fault, form string) bool {
-	return e.Fault == fault && (e.lastingForm() == form || e.Form == "")
+	isSameForm := e.lastingForm() == form || e.Form == ""
+	return e.Fault == fault && isSameForm
 }
 
 // setLastKnown notes whether the event may be over, and since when. It reports whether that is news.

@@ -243,7 +243,7 @@ func TestAnyNodeHasThePast(t *testing.T) {
 	}
 }
 
-// A long history arrives whole, in pieces. Then the node stops asking, also for the time that nobody has.
+// A long history arrives whole, in pieces. Then the node stops asking, also for the time that no node has.
 func TestFetchingIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()

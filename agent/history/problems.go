@@ -89,7 +89,8 @@ func (r *record) ongoing(yield func(*problem) bool) {
 // updateTree records a group with all its effects as one incident. cause is nil if the group is none.
 func (r *record) updateTree(o *observation, root *diagnosis.Group, cause *diagnosis.Cause) {
 	incident := ""
-	if own := r.findOngoing(root.ID, func(p *problem) bool { return p.Kind == Cause || p.isRestored }); own != nil && cause != nil {
+	mayBeCause := func(p *problem) bool { return p.Kind == Cause || p.isRestored }
+	if own := r.findOngoing(root.ID, mayBeCause); own != nil && cause != nil {
 		incident = own.Incident // the same cause on a further node
 	}
 	groups := root.WithEffects()
@@ -153,8 +154,8 @@ func (r *record) updateFindings(o *observation, g *diagnosis.Group, incident *st
 		key := findingKey{g.ID, keyOf(f.Problem)}
 		p := r.owners[key]
 		if f.Status == health.Unknown {
-			isOnlyUnknown := g.Status == health.Unknown && (p == nil || p.findings[key].status == health.Unknown)
-			if !isOnlyUnknown || mayBeNothing(f.Problem, o.now) {
+			wasWorse := p != nil && p.findings[key].status != health.Unknown
+			if wasWorse || g.Status != health.Unknown || mayBeNothing(f.Problem, o.now) {
 				continue
 			}
 		}

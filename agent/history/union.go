@@ -134,7 +134,8 @@ func (u *union) join(e Event, same []*row) {
 	for _, r := range same {
 		isPartlySeen := r.isOwn() && slices.ContainsFunc(r.Nodes, func(node string) bool { return !u.has(node) })
 		bothGoOn := r.isOngoing() && e.isOngoing()
-		continuesHere := r.isOwn() && (r.outlasts(u.cut) || bothGoOn)
+		continues := r.outlasts(u.cut) || bothGoOn
+		continuesHere := r.isOwn() && continues
 		r.isChanged = true
 		switch {
 		case isPartlySeen:

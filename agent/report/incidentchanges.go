@@ -106,7 +106,8 @@ func (w *incidentWriter) changeEntries() (entries []timelineEntry) {
 		isLinked := slices.ContainsFunc(hints, func(hint diagnosis.ChangeHint) bool {
 			isItself := e.Text == hint.String() && e.To.Sub(hint.Time).Abs() <= choiceTolerance
 			isLater := isDuring || e.To.After(hint.Time)
-			return isOfThing(&e, &hint) && (isItself || isLater)
+			isInTime := isItself || isLater
+			return isInTime && isOfThing(&e, &hint)
 		})
 		isNear := e.To.After(w.during.From.Add(-effectTime))
 		if isLinked {

@@ -37,7 +37,7 @@ func TestHistoryOfTime(t *testing.T) {
 	}
 }
 
-// The argument NODE is the same as --node, and a name that nobody knows is not taken for a healthy node.
+// The argument NODE is the same as --node, and an unknown name is not taken for a healthy node.
 func TestHistoryOfNode(t *testing.T) {
 	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {

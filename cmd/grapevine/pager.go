@@ -22,7 +22,8 @@ func printPaged(ctx context.Context, stdout, stderr io.Writer, text string) erro
 	terminal, isFile := stdout.(*os.File)
 	pager, isChosen := os.LookupEnv("PAGER")
 	pager = strings.TrimSpace(pager)
-	isRefused := isChosen && (pager == "" || pager == "cat")
+	meansNone := pager == "" || pager == "cat"
+	isRefused := isChosen && meansNone
 	canPage := isFile && to.Width > 0 && to.Height > 1 && os.Getenv("TERM") != "dumb"
 	if isRefused || !canPage || firstPage(text, to) == text {
 		_, err := io.WriteString(stdout, text)

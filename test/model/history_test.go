@@ -102,7 +102,7 @@ func (c *cluster) mayLookBroken(th thing, isSeen condition) condition {
 	return during(periods)
 }
 
-// checkHistory holds at any time: a node has a row for what it has seen, and does not call healthy what nobody has seen.
+// checkHistory holds at any time: a node has a row for what it has seen, and does not call healthy what no agent has seen.
 func (c *cluster) checkHistory(a *agent) {
 	p := c.readPast(a)
 	settled := period{0, now() - confirmTime}

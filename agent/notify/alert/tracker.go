@@ -84,7 +84,7 @@ type Tracker map[ID]*Episode
 func (t Tracker) Update(status *diagnosis.Status, from Origin, now time.Time) {
 	presentIDs := map[ID]bool{}
 	presentPlaces := map[Place]bool{}
-	silencedPlaces := map[Place]bool{} // nobody is told of a replacement there, so the episode that they know goes on
+	silencedPlaces := map[Place]bool{} // receivers are not told of a replacement there, so the episode that they know goes on
 	for i := range status.Causes {
 		c := &status.Causes[i]
 		for _, node := range c.NodesToCheck() {
