@@ -98,7 +98,7 @@ func TestEndpoints(t *testing.T) {
 	run.Await(t, deadService.String(), health.Critical, "its Service selects no pod: the selector is k8s-app=coredns")
 
 	kubectl(fmt.Sprintf(endpointManifest, "c", ip, dead.Port(), true), "apply", "-f", "-")
-	run.Await(t, deadService.String(), health.Critical, fmt.Sprintf("it sends queries to port %d, but the pods answer on port %d", dead.Port(), alive.Port()))
+	run.Await(t, deadService.String(), health.Critical, fmt.Sprintf("its Service sends queries to port %d, but the pods answer on port %d", dead.Port(), alive.Port()))
 
 	kubectl(fmt.Sprintf(endpointManifest, "a", ip, alive.Port(), true)+fmt.Sprintf(endpointManifest, "b", ip, wrong.Port(), true)+
 		fmt.Sprintf(endpointManifest, "c", ip, dead.Port(), true)+fmt.Sprintf(endpointManifest, "d", ip, 9, false), "apply", "-f", "-")

@@ -89,7 +89,7 @@ func (c *checker) judgeSilent(subject *check.Subject, s *server, all []*server) 
 	wrongPort := slices.IndexFunc(all, func(other *server) bool { return other.hasWrongPort })
 	switch {
 	case s.isClusterDNS() && wrongPort >= 0 && !otherAnswers((*server).isClusterDNS):
-		subject.Critical("does not answer because the DNS Service has a wrong port: it sends queries to port %d, but the pods answer on port %d",
+		subject.Critical("does not answer: its Service sends queries to port %d, but the pods answer on port %d",
 			all[wrongPort].Port(), c.port).Is(fault.WrongPort)
 	case s.endpoint != nil && c.discovery.err != nil:
 		subject.Unknown("does not answer, and may no longer exist: %s; %v", problem, c.discovery.err)

@@ -20,7 +20,7 @@ const (
 	ListDNSPods    = inDNSNamespace + "get deployment,pods -o wide -l " + DNSSelector
 	ShowDNSLogs    = inDNSNamespace + "logs -l " + DNSSelector + " --prefix --tail=30"
 	StartDNSPods   = inDNSNamespace + "scale deployment -l " + DNSSelector + " --replicas=2"
-	EditDNSService = inDNSNamespace + "edit service -l " + DNSSelector
+	EditDNSService = inDNSNamespace + "edit service kube-dns"
 	SelectDNSPods  = inDNSNamespace + "set selector service kube-dns " + DNSSelector
 
 	inDNSNamespace = "kubectl -n " + DNSNamespace + " "
