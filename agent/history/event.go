@@ -68,6 +68,13 @@ func (e *Event) Evidence() []diagnosis.Evidence {
 	return (&diagnosis.Group{Log: e.Log, OtherLogs: e.OtherLogs, MoreLogsOn: e.MoreLogsOn, Hints: e.Hints}).Evidence()
 }
 
+// takeWords takes how another event describes the problem.
+func (e *Event) takeWords(other *Event) {
+	e.Form = other.Form
+	e.Text = other.Text
+	e.Summary = other.Summary
+}
+
 // takeErrors takes the errors of another event if they are from more nodes, and reports whether it has.
 func (e *Event) takeErrors(other *Event) bool {
 	if other.nodesWithError() <= e.nodesWithError() {
@@ -152,9 +159,7 @@ func (e *Event) takeNews(now *Event) bool {
 	hasSpread := len(now.Nodes) > e.NodeCount() && now.Status == e.Status
 	if isOlder || isWorse || hasSpread {
 		e.Status = health.Worse(e.Status, now.Status)
-		e.Form = now.Form
-		e.Text = now.Text
-		e.Summary = now.Summary
+		e.takeWords(now)
 	}
 	getsLog := e.takeErrors(now)
 	getsHints := now.Hints.Count() > e.Hints.Count()

@@ -144,9 +144,7 @@ func (p *Problem) add(e *Event, spans ...diagnosis.Span) {
 	}
 	if e.Status.WorseThan(p.Status) {
 		p.Status = e.Status
-		p.Form = e.Form
-		p.Text = e.Text
-		p.Summary = e.Summary
+		p.takeWords(e)
 	}
 	p.takeErrors(e)
 	if p.Hints.Count() == 0 {
@@ -179,8 +177,7 @@ func (p *Problem) repeatsCause(cause *Problem) bool {
 	if p.Kind == Group {
 		return p.ID == cause.ID && !p.endedBefore(cause.Start()) && !cause.endedBefore(p.Start())
 	}
-	faultOfCause, _, _ := strings.Cut(cause.ID, " ") // an ID begins with the name of its fault
-	isSameFault := p.Fault == "" || p.Fault == faultOfCause
+	isSameFault := p.Fault == "" || p.Fault == diagnosis.FaultOfID(cause.ID)
 	isSameSubject := cause.Subject == "" || cause.Subject == p.Subject
 	isOtherNode := func(node string) bool { return !slices.Contains(cause.Nodes, node) }
 	return isSameFault && isSameSubject && p.beganWith(&cause.Event) && !slices.ContainsFunc(p.Nodes, isOtherNode)

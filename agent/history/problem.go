@@ -122,7 +122,7 @@ func (r *record) restoreProblems(events []Event, now time.Time) {
 
 // restoreFindings gives a problem the results of its check. Those of another fault only say whether it may go on.
 func (r *record) restoreFindings(p *problem, now time.Time) {
-	fault, _, _ := strings.Cut(p.ID, " ") // an ID begins with the name of its fault
+	fault := diagnosis.FaultOfID(p.ID)
 	add := func(key resultKey, isConcluded bool) {
 		if r.owners[findingKey{p.ID, key}] == nil {
 			*r.addFinding(p, findingKey{p.ID, key}) = finding{

@@ -82,8 +82,8 @@ func (h *History) Read(ctx context.Context, q Query) (json.RawMessage, error) {
 		return nil, err
 	}
 	events = withGaps(events, &q)
-	hasChanges := (q.Changes || q.Summary) && q.Check == ""
-	if hasChanges && h.cfg.View != nil {
+	selectsChanges := q.Changes || q.Summary
+	if selectsChanges && q.Check == "" && h.cfg.View != nil {
 		events = append(events, changeGaps(h.cfg.View(), &q)...)
 	}
 	return encodeEvents(events)

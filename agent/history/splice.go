@@ -80,9 +80,7 @@ func (e *Event) addFindings(other *Event) {
 	}
 	if other.Status.WorseThan(e.Status) {
 		e.Status = other.Status
-		e.Form = other.Form
-		e.Text = other.Text
-		e.Summary = other.Summary
+		e.takeWords(other)
 	}
 	e.Nodes = sortedSet(append(slices.Clone(e.Nodes), other.Nodes...))
 	e.AllNodes = max(e.AllNodes, other.AllNodes)

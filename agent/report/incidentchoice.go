@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
@@ -87,8 +88,7 @@ func (c Choice) find(incidents []history.Incident) *history.Incident {
 }
 
 func (c Choice) names(p *history.Problem) bool {
-	fault, _, _ := strings.Cut(p.ID, " ")
-	return c.Cause == "" || c.Cause == p.ID || c.Cause == fault
+	return c.Cause == "" || c.Cause == p.ID || c.Cause == diagnosis.FaultOfID(p.ID)
 }
 
 // distanceTo counts the whole minute in which a problem began, because the history shows no seconds.

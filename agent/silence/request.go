@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
@@ -85,8 +84,7 @@ func Names(s *diagnosis.Status) []string {
 	}
 	// Other nodes may have checks and faults that this one does not have.
 	for _, g := range s.Groups() {
-		faultName, _, _ := strings.Cut(g.ID, " ")
-		names = append(names, g.ID, faultName, g.Check)
+		names = append(names, g.ID, diagnosis.FaultOfID(g.ID), g.Check)
 	}
 	for _, silence := range s.Silences {
 		names = append(names, silence.What)

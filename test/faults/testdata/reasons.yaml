@@ -70,7 +70,7 @@
     step: {does: [undo], has: node-3.*(containerd|runtime)}
 
 - name: kubelet-certificate-not-approved
-  injected: the kubelet of node-1 gets serverTLSBootstrap, and nobody approves its request
+  injected: the kubelet of node-1 gets serverTLSBootstrap, and its request is not approved
   inject:
     node-1: |
       echo 'serverTLSBootstrap: true' >>/var/lib/kubelet/config.yaml
