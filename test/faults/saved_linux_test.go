@@ -16,7 +16,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
-var recordings = flag.String("recordings", "", "directory of recordings that TestRecordings judges again")
+var recordings = flag.String("recordings", "testdata/recordings", "directory of recordings that TestRecordings judges again")
 
 // The files of a recording, beside the answers.
 const (
@@ -61,11 +61,9 @@ func saveAnswer(dir string, after time.Duration, text string) error {
 	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("t%02d.json", int(after.Seconds()))), []byte(text), 0o644)
 }
 
-// TestRecordings judges what a run has recorded by the expectations that the faults have now.
+// TestRecordings judges what a run has recorded by the expectations that the faults have now. The recording in
+// testdata is from a real cluster, with only one of its answers.
 func TestRecordings(t *testing.T) {
-	if *recordings == "" {
-		t.Skip("runs with -recordings=DIR")
-	}
 	judged := 0
 	for _, f := range readAllFaults(t) {
 		dir := filepath.Join(*recordings, f.Name)
