@@ -32,3 +32,11 @@ func without[F decider](rules []rule[F], name string) []rule[F] {
 func (e *Engine) Fresh() *Engine {
 	return &Engine{model: e.model, faults: e.faults, nodes: map[string]sighting{}}
 }
+
+// Problems returns the findings of a group as a list.
+func (g *Group) Problems() (all []Problem) {
+	for f := range g.Findings() {
+		all = append(all, *f.Problem)
+	}
+	return all
+}

@@ -38,7 +38,9 @@ func (rec *recording) addFindings(now time.Duration, status *diagnosis.Status) {
 func shownProblems(groups []diagnosis.Group) []diagnosis.Problem {
 	var all []diagnosis.Problem
 	for _, group := range groups {
-		all = append(all, group.Problems()...)
+		for f := range group.Findings() {
+			all = append(all, *f.Problem)
+		}
 		all = append(all, shownProblems(group.Effects)...)
 	}
 	return all

@@ -34,7 +34,7 @@ var faults = collectors.Faults()
 // conditionOf returns the condition that a problem makes False; empty if there is none.
 func conditionOf(g *diagnosis.Group, severity health.Status) corev1.NodeConditionType {
 	i := slices.IndexFunc(faults, func(kind *fault.Kind) bool { return kind.Name == g.Fault() })
-	if i < 0 || faults[i].InForm(g.Problems()[0].Form).Remote {
+	if i < 0 || faults[i].InForm(g.Form()).Remote {
 		return ""
 	}
 	for _, rule := range faults[i].Conditions {
@@ -42,7 +42,7 @@ func conditionOf(g *diagnosis.Group, severity health.Status) corev1.NodeConditio
 		if rule.OnWarning {
 			least = health.Warning
 		}
-		hasForm := rule.Form == "" || rule.Form == g.Problems()[0].Form
+		hasForm := rule.Form == "" || rule.Form == g.Form()
 		if hasForm && strings.HasPrefix(g.Subject, rule.SubjectPrefix) && !least.WorseThan(severity) {
 			return corev1.NodeConditionType(rule.Condition)
 		}
@@ -148,7 +148,7 @@ const maxText = 300
 func describe(g *diagnosis.Group, node string) string {
 	problem := g.Text
 	log := g.Log
-	for _, p := range g.Problems() {
+	for p := range g.Findings() {
 		if p.Node == node && p.Status == g.Status {
 			problem = p.Reason
 			log = p.LastError()

@@ -14,7 +14,7 @@ const maxPods = 100
 func podsOf(cause diagnosis.Group) []string {
 	var pods []string
 	for _, g := range cause.WithEffects() {
-		for _, p := range g.Problems() {
+		for p := range g.Findings() {
 			if p.Check == "pods" && p.Status != health.Unknown {
 				pods = append(pods, p.Subject)
 			}
