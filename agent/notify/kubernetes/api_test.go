@@ -183,8 +183,63 @@ func TestNodeConditions(t *testing.T) {
 	a.newAgent(t, "n2", on).conditions.end(t.Context())
 	expect("the agent is uninstalled", "n2", "Ready=True")
 
+	t.Run("silence", func(t *testing.T) { testSilence(t, a) })
 	t.Run("another program", func(t *testing.T) { testForeignConditions(t, a, on) })
 	t.Run("no rights", func(t *testing.T) { testRefusedConditions(t, a, on) })
+}
+
+// A silence removes the condition and keeps back the event. Both are there when it has ended.
+func testSilence(t *testing.T, a *testAPI) {
+	var agents []*testAgent
+	for _, node := range append(alert.ChooseSenders(newStatus().NodesUp()), "n6") {
+		agents = append(agents, a.newAgent(t, node, Config{NodeConditions: node == "n6"}))
+	}
+	broken := func(s *diagnosis.Status) {
+		s.Problems[0].Node = "n6"
+		s.Problems[0].Since = agents[0].events.journal.started
+	}
+	silenced := func(s *diagnosis.Status) {
+		broken(s)
+		s.Silences = []diagnosis.Silence{{What: "cri", Node: "n6"}}
+	}
+	removed := strings.Replace(healthy, "ContainerRuntimeReady=True ", "", 1)
+	for _, step := range []struct {
+		when       string
+		change     func(*diagnosis.Status)
+		conditions string
+		events     string
+	}{
+		{"healthy", repaired, healthy, ""},
+		{"it begins during a silence", silenced, removed, ""},
+		{"the silence has ended", broken, faulty, "Cri x1"},
+		{"it is silenced again", silenced, removed, "Cri x1"},
+		{"it is repaired", repaired, healthy, "Cri x1, CriOver x1"},
+	} {
+		a.run(t.Context(), 7, step.change, agents...)
+		if got := a.readConditions(t, "n6"); got != step.conditions {
+			t.Errorf("%s: the conditions are %s, want %s", step.when, got, step.conditions)
+		}
+		if got := a.readEvents(t, "n6"); got != step.events {
+			t.Errorf("%s: the events are %q, want %q", step.when, got, step.events)
+		}
+	}
+}
+
+// readEvents returns the events of a node, such as "Cri x1, CriOver x1".
+func (a *testAPI) readEvents(t *testing.T, node string) string {
+	t.Helper()
+	var found corev1.EventList
+	if err := a.admin.Call(t.Context(), http.MethodGet, eventsPath, nil, &found); err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	for _, e := range found.Items {
+		if e.InvolvedObject.Name == node {
+			all = append(all, fmt.Sprint(e.Reason, " x", e.Count))
+		}
+	}
+	slices.Sort(all)
+	return strings.Join(all, ", ")
 }
 
 // All agents know of a cause, and there is one event for its beginning and one for its end, with the real times
