@@ -29,6 +29,9 @@ func withGaps(events []Event, q *Query) []Event {
 	if asked.From.IsZero() {
 		asked.From = cmp.Or(q.Now, end).Add(-q.Since)
 	}
+	if present := latest(time.Now(), end); asked.From.Before(present) && asked.To.After(present) {
+		asked.To = present // the future is no gap
+	}
 	if !asked.From.Before(asked.To) { // all of it is after the end
 		asked.To = latest(time.Now(), asked.From.Add(time.Minute))
 	}

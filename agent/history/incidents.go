@@ -37,7 +37,7 @@ func Incidents(events []Event) (incidents []Incident) {
 	for _, p := range others {
 		// Single results, and versions up to 0.3.0, do not say what has followed from which cause.
 		isDuring := func(i Incident) bool {
-			return p.Incident == "" && slices.ContainsFunc(i.Causes, func(cause Problem) bool { return p.BeganDuring(&cause) })
+			return p.Incident == "" && slices.ContainsFunc(i.Causes, func(cause Problem) bool { return p.beganDuring(&cause) })
 		}
 		if i := slices.IndexFunc(incidents, isDuring); i >= 0 {
 			incidents[i].Others = append(incidents[i].Others, p)
@@ -64,7 +64,7 @@ func (i *Incident) Main() *Problem {
 
 // Start is when the first of its problems began.
 func (i *Incident) Start() time.Time {
-	first := slices.MinFunc(i.Problems(), func(a, b Problem) int { return a.Start().Compare(b.Start()) })
+	first := slices.MinFunc(i.Problems(), ByStart)
 	return first.Start()
 }
 

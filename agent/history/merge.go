@@ -68,11 +68,13 @@ func Merge(events []Event) (causes, others []Problem) {
 		return slices.ContainsFunc(causes, func(cause Problem) bool { return p.repeatsCause(&cause) })
 	})
 	others = append(others, merged...)
-	byStart := func(a, b Problem) int { return a.Start().Compare(b.Start()) }
-	slices.SortStableFunc(causes, byStart)
-	slices.SortStableFunc(others, byStart)
+	slices.SortStableFunc(causes, ByStart)
+	slices.SortStableFunc(others, ByStart)
 	return causes, others
 }
+
+// ByStart orders problems by when they began.
+func ByStart(a, b Problem) int { return a.Start().Compare(b.Start()) }
 
 // mergeEvents merges events of the same fault if one continues the other, or if they began together.
 func mergeEvents(events []Event) (all []Problem) {
@@ -129,8 +131,8 @@ func (p *Problem) beganWith(e *Event) bool {
 	return p.Start().Sub(e.Start()).Abs() <= tolerance && !p.endedBefore(e.Start()) && !e.endedBefore(p.Start())
 }
 
-// BeganDuring reports whether p began while a cause lasted.
-func (p *Problem) BeganDuring(cause *Problem) bool {
+// beganDuring reports whether p began while a cause lasted.
+func (p *Problem) beganDuring(cause *Problem) bool {
 	return slices.ContainsFunc(cause.Spans, func(span diagnosis.Span) bool {
 		wasOver := !span.To.IsZero() && span.To.Before(p.Start())
 		return !wasOver && span.From.Sub(p.Start()) <= tolerance

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -39,6 +40,19 @@ func ParseTime(written string, now time.Time) (time.Time, error) {
 	return time.Time{}, fmt.Errorf("%.40q is not a time in UTC such as 18:00 or 2026-12-24 18:00", written)
 }
 
+// ParseEnd reads the end of a range that begins at from, which may be zero. It may be in the future: "10:00" is the first
+// such moment after from, and "Dec 24 10:00" may be up to a day after now.
+func ParseEnd(written string, from, now time.Time) (time.Time, error) {
+	const day = 24 * time.Hour
+	if from.IsZero() {
+		return ParseTime(written, now)
+	}
+	if _, hasNoDate := parseAny(strings.TrimSuffix(written, " UTC"), "15:04", time.TimeOnly); hasNoDate {
+		return ParseTime(written, from.Add(day))
+	}
+	return ParseTime(written, now.Add(day))
+}
+
 func parseAny(written string, layouts ...string) (time.Time, bool) {
 	for _, layout := range layouts {
 		if t, err := time.Parse(layout, written); err == nil {
@@ -62,22 +76,12 @@ func inLatestYear(t, now time.Time) time.Time {
 // ParseRange reads from= and to=, or since= as a duration before the end. Without them it returns the time
 // of the length usual before now.
 func ParseRange(parameters url.Values, now time.Time, usual time.Duration) (r Range, err error) {
-	r.To = now
-	r.From = r.To.Add(-usual)
+	length := usual
 	if written := parameters.Get("since"); written != "" {
-		since, err := text.ParseDuration(written)
-		if err != nil || since <= 0 {
+		length, err = text.ParseDuration(written)
+		if err != nil || length <= 0 {
 			return r, fmt.Errorf("since=%.40q is not a duration such as 30m or 3d", written)
 		}
-		r.From = r.To.Add(-since)
-	}
-	if written := parameters.Get("to"); written != "" {
-		length := r.To.Sub(r.From)
-		r.To, err = ParseTime(written, now)
-		if err != nil {
-			return r, fmt.Errorf("to=%w", err)
-		}
-		r.From = r.To.Add(-length)
 	}
 	if written := parameters.Get("from"); written != "" {
 		r.From, err = ParseTime(written, now)
@@ -85,6 +89,14 @@ func ParseRange(parameters url.Values, now time.Time, usual time.Duration) (r Ra
 			return r, fmt.Errorf("from=%w", err)
 		}
 	}
+	r.To = now
+	if written := parameters.Get("to"); written != "" {
+		r.To, err = ParseEnd(written, r.From, now)
+		if err != nil {
+			return r, fmt.Errorf("to=%w", err)
+		}
+	}
+	r.From = cmp.Or(r.From, r.To.Add(-length))
 	if !r.From.Before(r.To) {
 		return r, fmt.Errorf("from=%s is not before to=%s", FormatTime(r.From), FormatTime(r.To))
 	}

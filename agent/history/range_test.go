@@ -1,6 +1,7 @@
 package history
 
 import (
+	"net/url"
 	"testing"
 	"time"
 )
@@ -31,6 +32,31 @@ func TestParseTime(t *testing.T) {
 	for _, written := range []string{"", "9", "24:00", "09:60", "09:00 CET", "Feb 30 12:00", "yesterday"} {
 		if got, err := ParseTime(written, now); err == nil {
 			t.Errorf("%q is read as %v", written, got)
+		}
+	}
+}
+
+func TestEndFollowsTheBeginning(t *testing.T) {
+	now := time.Date(2027, 1, 2, 9, 30, 0, 0, time.UTC)
+	for query, want := range map[string]string{
+		"from=09:00&to=10:00":             "2027-01-02 09:00 to 2027-01-02 10:00",
+		"from=08:00&to=09:00":             "2027-01-02 08:00 to 2027-01-02 09:00",
+		"from=10:00&to=11:00":             "2027-01-01 10:00 to 2027-01-01 11:00",
+		"from=23:00&to=01:00":             "2027-01-01 23:00 to 2027-01-02 01:00",
+		"from=2026-12-24T08:00&to=09:00":  "2026-12-24 08:00 to 2026-12-24 09:00",
+		"from=Jan 2 09:00&to=Jan 2 10:00": "2027-01-02 09:00 to 2027-01-02 10:00",
+		"to=10:00":                        "2027-01-01 09:00 to 2027-01-01 10:00",
+		"from=09:00&to=09:00":             "from=2027-01-02 09:00 is not before to=2027-01-02 09:00",
+		"from=Jan 2 09:00&to=Jan 1 10:00": "from=2027-01-02 09:00 is not before to=2027-01-01 10:00",
+	} {
+		parameters, _ := url.ParseQuery(query)
+		r, err := ParseRange(parameters, now, time.Hour)
+		got := FormatTime(r.From) + " to " + FormatTime(r.To)
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", query, got, want)
 		}
 	}
 }

@@ -12,18 +12,14 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
-// History lists the causes among events, and then the problems that no cause describes.
+// History lists the causes of the incidents among events, and then their other problems.
 func History(to screen.Screen, events []history.Event) string {
-	if len(events) == 0 {
-		return "Nothing was wrong.\n"
-	}
 	layout := historyTable
 	if to.Width > 0 {
 		layout = historyList
 	}
 	var sections []string
-	causes, others := history.Merge(events)
-	removeErrorsOfEffects(causes, others)
+	causes, others := historyRows(events)
 	if len(causes) > 0 {
 		sections = append(sections, to.Bold("CAUSES")+"\n"+layout(to, causes))
 	}
@@ -33,26 +29,44 @@ func History(to screen.Screen, events []history.Event) string {
 	if to.Width > 0 && len(sections) > 0 {
 		sections = append(sections, to.Wrap("Times are in UTC. To see all details, add | less to the command.", "")+"\n")
 	}
+	omissions := history.Omissions(slices.DeleteFunc(slices.Clone(events), func(e history.Event) bool { return e.LacksChanges() }))
+	if !history.TellsRuns(events) {
+		omissions = append(omissions, unknownGaps)
+	}
+	if len(sections) == 0 && len(omissions) == 0 {
+		return NothingWrong
+	}
 	if len(sections) == 0 {
 		sections = append(sections, "Nothing is recorded as wrong.\n")
 	}
-	for _, omission := range history.Omissions(events) {
+	for _, omission := range omissions {
 		sections = append(sections, to.Wrap(omission, "")+"\n")
 	}
 	return strings.Join(sections, "\n")
 }
 
-// removeErrorsOfEffects removes the errors of problems that began during a cause. They mostly say that a node does not
-// reach what has failed, and would hide the error of the cause.
-func removeErrorsOfEffects(causes, others []history.Problem) {
-	for i := range others {
-		p := &others[i]
-		if slices.ContainsFunc(causes, func(cause history.Problem) bool { return p.BeganDuring(&cause) }) {
-			p.Log = nil
-			p.OtherLogs = nil
-			p.MoreLogsOn = nil
+// NothingWrong is the history of a time that has a whole record, and no problem.
+const NothingWrong = "Nothing was wrong.\n"
+
+const unknownGaps = "This may be incomplete: the agent is of version 0.3.0 or older, and does not say whether it ran all the time."
+
+// historyRows returns the problems of all incidents in the order in which they began. Effects lose their errors, which
+// mostly say that a node does not reach what has failed, and would hide the error of the cause.
+func historyRows(events []history.Event) (causes, others []history.Problem) {
+	for _, incident := range history.Incidents(events) {
+		causes = append(causes, incident.Causes...)
+		for _, p := range incident.Others {
+			if len(incident.Causes) > 0 {
+				p.Log = nil
+				p.OtherLogs = nil
+				p.MoreLogsOn = nil
+			}
+			others = append(others, p)
 		}
 	}
+	slices.SortStableFunc(causes, history.ByStart)
+	slices.SortStableFunc(others, history.ByStart)
+	return causes, others
 }
 
 // historyTable is for pipes: each problem is one line, with its details.

@@ -14,7 +14,7 @@ import (
 func TestHistoryFitsOnTerminal(t *testing.T) {
 	const summary = "etcd member etcd-1 at 127.230.90.1:2379 does not respond"
 	const reason = summary + ": connection refused"
-	var events []history.Event
+	events := []history.Event{{Kind: history.Running}}
 	for hour, kind := range []string{history.Cause, history.Cause, history.Result, history.Result, history.Result} {
 		from := time.Date(2026, 5, 11, hour, 0, 0, 0, time.UTC)
 		span := diagnosis.Span{Status: health.Critical, From: from, To: from.Add(time.Minute)}

@@ -36,7 +36,8 @@ func (s *server) differences(w http.ResponseWriter, _ *http.Request) {
 
 var errNoHistory = errors.New("there is no history")
 
-// history answers with what has been wrong, or was changed: since= as a duration, or from= and to=; node=, check=.
+// history answers with what has been wrong, or was changed: since= as a duration, or from= and to=; node=, check=;
+// summary=true.
 func (s *server) history(w http.ResponseWriter, r *http.Request) {
 	parameters := r.URL.Query()
 	asked, err := history.ParseRange(parameters, time.Now(), time.Hour)
@@ -53,6 +54,7 @@ func (s *server) history(w http.ResponseWriter, r *http.Request) {
 		To:      asked.To,
 		Node:    parameters.Get("node"),
 		Check:   parameters.Get("check"),
+		Summary: parameters.Get("summary") == "true",
 		Changes: r.URL.Path == ChangesPath,
 	})
 	if err != nil {

@@ -107,6 +107,12 @@ func parseDuration(written string) (time.Duration, error) {
 // parseTime reads a time. One without a date is the latest such moment.
 func parseTime(written string) (time.Time, error) { return history.ParseTime(written, time.Now()) }
 
+// checkTime returns a time as it is written, if it can be read.
+func checkTime(written string) (string, error) {
+	_, err := parseTime(written)
+	return written, err
+}
+
 // parseSize reads a number of bytes.
 func parseSize(text string) (int, error) {
 	size, err := units.ParseStrictBytes(text)

@@ -29,6 +29,7 @@ type historyOptions struct {
 	path  string // of the API
 	file  string
 	query history.Query
+	to    string // as it was written: its date may depend on --from
 }
 
 func historyCommand() *cobra.Command {
@@ -56,7 +57,7 @@ func (o *historyOptions) addQueryFlags(cmd *cobra.Command, since string) {
 	o.output.addFlags(cmd, "json")
 	valueFlag(cmd.Flags(), &o.query.Since, parseDuration, "since", since, "How far to look back, such as 30m or 3d. With --file, counted back from the last event.")
 	valueFlag(cmd.Flags(), &o.query.From, parseTime, "from", "", "Begin at `TIME` in UTC, such as 2026-12-24T18:00, instead of --since. 18:00 is the last time that it was 18:00.")
-	valueFlag(cmd.Flags(), &o.query.To, parseTime, "to", "", "End at `TIME` in UTC. --since is counted back from there.")
+	valueFlag(cmd.Flags(), &o.to, checkTime, "to", "", "End at `TIME` in UTC: 19:00 is the first 19:00 after --from. Without --from, --since is counted back from there.")
 	cmd.Flags().StringVar(&o.query.Node, "node", "", "Show the node `NAME` only: the same as NODE.")
 	cmd.Flags().StringVar(&o.file, "file", "", "Read a `FILE` instead of asking an agent: an agent's storage directory, or history.db from there.")
 	completeFlag(cmd, "node", o.completeNodes)
@@ -70,6 +71,9 @@ func (o *historyOptions) parameters() url.Values {
 		if !t.IsZero() {
 			parameters.Set(name, t.Format(time.RFC3339Nano))
 		}
+	}
+	if q.Summary {
+		parameters.Set("summary", "true")
 	}
 	return parameters
 }
@@ -87,28 +91,63 @@ func (o *historyOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	if strings.ContainsAny(o.query.Node+o.query.Check, ",;") {
 		return 0, errors.New("--node and --check take one name, not a list")
 	}
-	if q := &o.query; !q.To.IsZero() {
-		q.From = cmp.Or(q.From, q.To.Add(-q.Since))
-		if !q.From.Before(q.To) {
-			return 0, fmt.Errorf("--from must be before --to, but they are %s and %s UTC", history.FormatTime(q.From), history.FormatTime(q.To))
-		}
+	if err := o.setEnd(); err != nil {
+		return 0, err
 	}
 	if err := o.checkAgentKnowsTimes(ctx); err != nil {
 		return o.reportNoAnswer(stdout, stderr, err)
 	}
-	var events []history.Event
-	if o.file != "" {
-		var err error
-		if events, err = o.readFile(ctx, stderr); err != nil {
-			return 0, fmt.Errorf("--file: %w", err)
-		}
-	} else if err := o.get(ctx, o.path+"?"+o.parameters().Encode(), &events); err != nil {
+	read := o.readIncidents
+	if o.query.Changes || o.output.format == "json" {
+		read = o.read
+	}
+	events, err := read(ctx, stderr)
+	if err != nil {
 		return o.reportNoAnswer(stdout, stderr, err)
 	}
-	if err := o.checkNode(ctx, events); err != nil {
-		printError(stderr, err)
+	for _, err := range []error{o.checkNode(ctx, events), o.checkCheckName(events)} {
+		if err != nil {
+			printError(stderr, err)
+		}
 	}
 	return 0, printResult(o.output, stdout, events, o.format)
+}
+
+// setEnd puts --to into the query.
+func (o *historyOptions) setEnd() (err error) {
+	if o.to == "" {
+		return nil
+	}
+	q := &o.query
+	if q.To, err = history.ParseEnd(o.to, q.From, time.Now()); err != nil {
+		return err
+	}
+	q.From = cmp.Or(q.From, q.To.Add(-q.Since))
+	if !q.From.Before(q.To) {
+		return fmt.Errorf("--from must be before --to, but they are %s and %s UTC", history.FormatTime(q.From), history.FormatTime(q.To))
+	}
+	return nil
+}
+
+// read returns the events of the query, from the file or from an agent.
+func (o *historyOptions) read(ctx context.Context, stderr io.Writer) (events []history.Event, err error) {
+	if o.file != "" {
+		return o.readFile(ctx, stderr)
+	}
+	err = o.get(ctx, o.path+"?"+o.parameters().Encode(), &events)
+	return events, err
+}
+
+// readIncidents returns the record of incidents. An agent of version 0.3.0 or older answers with single results instead.
+func (o *historyOptions) readIncidents(ctx context.Context, stderr io.Writer) ([]history.Event, error) {
+	o.query.Summary = true
+	summary, err := o.read(ctx, stderr)
+	if err != nil || !history.TellsRuns(summary) || !history.NeedsResults(o.query, summary) {
+		return summary, err
+	}
+	o.query.Summary = false
+	single, err := o.read(ctx, io.Discard) // the warnings would be the same
+	return history.WithResults(summary, single), err
 }
 
 // checkNode fails if neither the events nor the mesh have the node that was asked for. The name may be wrong, or
@@ -127,14 +166,25 @@ func (o *historyOptions) checkNode(ctx context.Context, events []history.Event) 
 	return unknownNodeError(&status, node)
 }
 
+// checkCheckName fails if neither the events nor this program have the check that was asked for.
+func (o *historyOptions) checkCheckName(events []history.Event) error {
+	name := o.query.Check
+	isKnown := name == "" || name == history.Silent || slices.Contains(checkNames(), name)
+	if isKnown || slices.ContainsFunc(events, func(e history.Event) bool { return e.Check == name }) {
+		return nil
+	}
+	return fmt.Errorf("--check: there is no check %.40q%s", name, suggest(name, checkNames()))
+}
+
 func (o *historyOptions) format(to screen.Screen, events []history.Event) string {
 	if o.query.Changes {
 		return report.Changes(to, events)
 	}
-	if len(events) == 0 && o.query.Node+o.query.Check != "" {
+	written := report.History(to, events)
+	if written == report.NothingWrong && o.query.Node+o.query.Check != "" {
 		return "Nothing was wrong, if the names are right: see grapevine members and grapevine check.\n"
 	}
-	return report.History(to, events)
+	return written
 }
 
 func (o *historyOptions) readFile(ctx context.Context, stderr io.Writer) ([]history.Event, error) {
@@ -143,8 +193,11 @@ func (o *historyOptions) readFile(ctx context.Context, stderr io.Writer) ([]hist
 		path = filepath.Join(path, "history.db")
 	}
 	events, isPartial, err := history.ReadFile(ctx, path, o.query)
-	if err == nil && isPartial {
+	if err != nil {
+		return nil, fmt.Errorf("--file: %w", err)
+	}
+	if isPartial {
 		_, _ = fmt.Fprintf(stderr, "grapevine: %s is damaged: some events are missing\n", path)
 	}
-	return events, err
+	return events, nil
 }

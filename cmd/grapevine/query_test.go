@@ -83,7 +83,7 @@ func TestHistory(t *testing.T) {
 	if !strings.HasPrefix(fromFile, "CAUSES\n") || !strings.Contains(fromFile, lastLine+"\nIncomplete from ") {
 		t.Errorf("printed\n%s", fromFile)
 	}
-	events, err := h.Read(t.Context(), history.Query{Since: time.Hour})
+	events, err := h.Read(t.Context(), history.Query{Since: time.Hour, Summary: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 
@@ -64,11 +63,7 @@ func (o *reportOptions) write(ctx context.Context, stderr io.Writer) (markdown s
 	}
 	read := func(r history.Range) ([]history.Event, error) {
 		o.query = history.Query{Summary: true, Since: history.Retention, From: r.From, To: r.To}
-		events, err := o.readFile(ctx, stderr)
-		if err != nil {
-			return nil, fmt.Errorf("--file: %w", err)
-		}
-		return events, nil
+		return o.readFile(ctx, stderr)
 	}
 	written, err := report.Incident(report.Source{Read: read}, o.choice)
 	return written.Markdown, err

@@ -35,7 +35,8 @@ var endpoints = []struct {
 	{
 		request: "GET /api/v1/history",
 		description: "What has been wrong, the oldest first: at most 10,000 events or 8 MB, of which causes are omitted last. If events are omitted or lost, one of the kind `missing` has their time and the reason; its `subject` is `record` if no agent is known to have recorded that time. `since` is a duration such as `30m` or `3d`, one hour by default; `from` and `to` select another time, such as `2026-12-24T18:00` in UTC. " +
-			"`node` and `check` select a part. `grapevine history -o json` prints the same.",
+			"`node` and `check` select a part. `grapevine history -o json` prints the same. " +
+			"With `summary=true`, the answer has no single results, but the kinds `group` for problems that are no cause, `change`, and `running` for the times that have a record.",
 		example: "history.json",
 		answer:  reflect.TypeFor[history.Event](),
 	},
