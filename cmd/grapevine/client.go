@@ -166,7 +166,7 @@ func (c *client) request(ctx context.Context, agent *url.URL, method, path strin
 	case response.StatusCode == http.StatusUnauthorized:
 		return fmt.Errorf("the agent at %s expects a password: give --http.config.file with it, in the form of Prometheus' HTTP client configuration", agent.Redacted())
 	case isUnknownCommand(path, response.StatusCode, body):
-		return fmt.Errorf("the agent at %s does not know this command: upgrade it", agent.Redacted())
+		return fmt.Errorf("the agent at %s %w", agent.Redacted(), errUnknownCommand)
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("the agent at %s answers %s: %s", agent.Redacted(), response.Status, text.Clip(string(body), 300))
 	}
@@ -175,6 +175,8 @@ func (c *client) request(ctx context.Context, agent *url.URL, method, path strin
 	}
 	return nil
 }
+
+var errUnknownCommand = errors.New("does not know this command: upgrade it")
 
 // pathsOfAllVersions are known to every agent. A server that does not know them is no agent.
 var pathsOfAllVersions = []string{web.StatusPath, web.HistoryPath, web.ForgetPath}

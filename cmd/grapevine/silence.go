@@ -85,6 +85,9 @@ func (o *silenceOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	}
 	var status diagnosis.Status
 	err := o.get(ctx, web.StatusPath, &status)
+	if err == nil && o.request.What == "" && len(status.Silences) == 0 {
+		err = o.checkAgentKnowsSilences(ctx)
+	}
 	switch {
 	case err != nil && o.request.What == "":
 		return o.reportNoAnswer(stdout, stderr, err)
@@ -100,6 +103,16 @@ func (o *silenceOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	query.Set("for", o.request.For.String())
 	query.Set("reason", o.request.Reason)
 	return 0, o.change(ctx, stdout, http.MethodPost, query)
+}
+
+// checkAgentKnowsSilences fails if the agent that has answered is of version 0.3.0 or older. Its status has no silences,
+// even if the cluster has some. Newer agents know the path, and only refuse the method.
+func (o *silenceOptions) checkAgentKnowsSilences(ctx context.Context) error {
+	err := o.client.request(ctx, o.urls[0], http.MethodGet, web.SilencePath, func([]byte) error { return nil })
+	if errors.Is(err, errUnknownCommand) {
+		return noAnswerError{err}
+	}
+	return nil
 }
 
 // withSuggestion adds similar names to the error for an unknown one.

@@ -26,3 +26,12 @@ func TestSilenceMistakes(t *testing.T) {
 		}
 	}
 }
+
+// An agent of version 0.3.0 does not know what is silenced in its cluster.
+func TestOldAgentListsNoSilences(t *testing.T) {
+	old := startFakeAgent(t, web.StatusPath, diagnosis.Status{Node: "node-1", Time: time.Now()})
+	code, stdout, _ := runProgram(t, "silence", "--url", old)
+	if want := "UNKNOWN  the agent at " + old + " does not know this command: upgrade it\n"; code != 3 || stdout != want {
+		t.Errorf("exit code %d and %q, want 3 and %q", code, stdout, want)
+	}
+}

@@ -100,7 +100,7 @@ func expectWrongFlag(t *testing.T, keyboard io.Writer, urlVariable string) {
 	const logged = `Error: +.*invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES.* on node-1\)`
 	for name, want := range map[string]string{
 		"status":  `^CAUSE: .*\n` + logged + `\nChanged: +/etc/etcd.env.*ETCD_QUOTA_BACKEND_BYTES.*\nOn node-1 .*\n\n.*\n1. On node-1: Undo`,
-		"history": logged, // it lists the cause, which has the change, only after 30 seconds
+		"history": logged,
 	} {
 		try.Every(500*time.Millisecond).Until(t, "grapevine "+name+" has the evidence", func(context.Context) error {
 			command := exec.Command(need.Program(t, "grapevine"), name)
