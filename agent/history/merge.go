@@ -19,6 +19,17 @@ type Problem struct {
 	Times int // how often it began; more than 1 only after FoldRepeats
 }
 
+// HasVanished reports whether p has ended although no check has found it OK. It is false if p has only got another name.
+func (p *Problem) HasVanished() bool { return p.Vanished && p.ReplacedBy == "" }
+
+// MayHaveLasted reports whether End is only when p was last seen: its nodes are silent, or it has vanished.
+func (p *Problem) MayHaveLasted() bool {
+	if p.isOngoing() {
+		return !p.LastKnown.IsZero()
+	}
+	return p.HasVanished()
+}
+
 // faultKey is the same for events that may be merged. A disk that is full on one node and slow on another has two.
 type faultKey struct{ kind, id, check, subject, fault, form string }
 
@@ -155,6 +166,10 @@ func (p *Problem) add(e *Event, spans ...diagnosis.Span) {
 	p.Nodes = append(p.Nodes, e.Nodes...)
 	p.AllNodes = max(p.AllNodes, e.AllNodes)
 	p.Spans = append(p.Spans, spans...)
+	if !p.isOngoing() && !e.endedBefore(p.To) { // the last end counts
+		p.Vanished = e.Vanished
+		p.ReplacedBy = e.ReplacedBy
+	}
 	p.To, p.LastKnown = mergeEnds(&p.Event, e)
 }
 

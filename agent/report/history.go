@@ -132,10 +132,10 @@ func formatSpan(to screen.Screen, e *history.Problem) (start, end string) {
 	start = from.Format(date + clock)
 	formatEnd := func(t time.Time) string { return strings.TrimPrefix(t.UTC().Format(date+clock), from.Format(date)) }
 	switch {
+	case e.MayHaveLasted():
+		return start, formatEnd(e.End()) + " or later"
 	case !e.To.IsZero():
 		return start, formatEnd(e.To)
-	case !e.LastKnown.IsZero():
-		return start, formatEnd(e.LastKnown) + " or later"
 	default:
 		return start, "ongoing"
 	}

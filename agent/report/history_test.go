@@ -28,3 +28,21 @@ func TestHistoryFitsOnTerminal(t *testing.T) {
 		t.Errorf("in a pipe:\n%s", got)
 	}
 }
+
+// Only an end that a check has found is certain.
+func TestEndOfVanishedProblem(t *testing.T) {
+	from := time.Date(2026, 5, 11, 9, 0, 0, 0, time.UTC)
+	span := diagnosis.Span{From: from, To: from.Add(time.Minute)}
+	for name, test := range map[string]struct {
+		event history.Event
+		want  string
+	}{
+		"recovered": {history.Event{Span: span}, "09:01:00"},
+		"vanished":  {history.Event{Span: span, Vanished: true}, "09:01:00 or later"},
+		"renamed":   {history.Event{Span: span, Vanished: true, ReplacedBy: "full-disk"}, "09:01:00"},
+	} {
+		if _, got := formatSpan(screen.Screen{}, &history.Problem{Event: test.event}); got != test.want {
+			t.Errorf("%s: it ends at %q, want %q", name, got, test.want)
+		}
+	}
+}

@@ -99,7 +99,7 @@ func (w *incidentWriter) writeSummary() {
 	end := dateAndTime(w.during.To) + " UTC"
 	lasted := text.Duration(w.during.To.Sub(w.during.From))
 	to, lastKnown := w.incident.Ends()
-	hasVanishedLast := func(p history.Problem) bool { return hasVanished(&p) && p.To.Equal(to) }
+	hasVanishedLast := func(p history.Problem) bool { return p.HasVanished() && p.To.Equal(to) }
 	switch {
 	case !lastKnown.IsZero():
 		w.item("Ended", "not known. It lasted until "+end+" or later: the nodes that had it last are silent.")
@@ -110,7 +110,7 @@ func (w *incidentWriter) writeSummary() {
 	case to.IsZero():
 		w.item("Ended", "not yet. It is still going on at "+end+".")
 		lasted += " so far"
-	case hasVanished(w.main) || slices.ContainsFunc(w.incident.Problems(), hasVanishedLast):
+	case w.main.HasVanished() || slices.ContainsFunc(w.incident.Problems(), hasVanishedLast):
 		w.item("Ended", "not confirmed. It was last reported at "+end+", but no check has found all of it OK again: a node or a check was removed, or it was muted.")
 		lasted = "at least " + lasted
 	case w.lacksRecord(w.during) && w.lacksRecord(history.Range{From: to.Add(-choiceTolerance), To: to}):
@@ -126,9 +126,6 @@ func (w *incidentWriter) writeSummary() {
 		w.item("Gap", markdownText(hole))
 	}
 }
-
-// hasVanished is false for a problem that has only got another name.
-func hasVanished(p *history.Problem) bool { return p.Vanished && p.ReplacedBy == "" }
 
 // writeCauses leaves out the errors of effects. They mostly say that a node does not reach what has failed.
 func (w *incidentWriter) writeCauses() {

@@ -74,7 +74,7 @@ func problemEntries(role string, p *history.Problem) []timelineEntry {
 	case !p.LastKnown.IsZero():
 		add(p.LastKnown, "was last reported before its nodes fell silent")
 	case p.To.IsZero():
-	case hasVanished(p):
+	case p.HasVanished():
 		add(p.To, "vanished without a check finding it OK")
 	case p.Vanished:
 		entries = append(entries, timelineEntry{p.To, role + " got another name", headline + " continued as " + markdownCode(p.ReplacedBy)})

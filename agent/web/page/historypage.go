@@ -92,7 +92,7 @@ func (h *historyPage) HeadlineTime() string {
 	when := timeRange{From: p.Start(), To: p.End()}.Describe() + " UTC"
 	if p.End().IsZero() {
 		when = "since " + p.Start().UTC().Format("Jan 2 15:04") + " UTC"
-	} else if p.To.IsZero() { // its nodes are silent
+	} else if p.MayHaveLasted() {
 		when += " or later"
 	}
 	when += ", " + text.Duration(lasted(p, h.now))
@@ -209,7 +209,7 @@ func (h *historyPage) when(p *history.Problem) string {
 		return began
 	case p.End().IsZero():
 		return began + " to now"
-	case p.To.IsZero(): // its nodes are silent
+	case p.MayHaveLasted():
 		return began + " to " + h.Clock(p.End()) + " or later"
 	}
 	return began + " to " + h.Clock(p.End())

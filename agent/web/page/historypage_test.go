@@ -80,16 +80,20 @@ func TestHeadlineTime(t *testing.T) {
 	again.To = noon.Add(-5 * time.Minute)
 	other := again
 	other.ID = "kubelet"
+	vanished := ended
+	vanished.Vanished = true
 	for name, tc := range map[string]struct {
 		events pastEvents
 		want   string
 	}{
-		"ended":           {pastEvents{ended}, "Jan 2 11:00 to 11:03 UTC, 3 min"},
-		"without a cause": {pastEvents{unexplained}, "Jan 2 11:00 to 11:03 UTC, 3 min"},
-		"ongoing":         {pastEvents{ongoing}, "since Jan 2 11:00 UTC, 60 min"},
-		"silent":          {pastEvents{silent}, "Jan 2 11:00 to 11:03 UTC or later, 3 min"},
-		"twice":           {pastEvents{ended, again}, "Jan 2 11:00 to 11:55 UTC, 8 min (2×)"},
-		"two causes":      {pastEvents{ended, other}, "Jan 1 12:00 to Jan 2 12:00 UTC, 24 h"},
+		"ended":                     {pastEvents{ended}, "Jan 2 11:00 to 11:03 UTC, 3 min"},
+		"without a cause":           {pastEvents{unexplained}, "Jan 2 11:00 to 11:03 UTC, 3 min"},
+		"ongoing":                   {pastEvents{ongoing}, "since Jan 2 11:00 UTC, 60 min"},
+		"silent":                    {pastEvents{silent}, "Jan 2 11:00 to 11:03 UTC or later, 3 min"},
+		"vanished":                  {pastEvents{vanished}, "Jan 2 11:00 to 11:03 UTC or later, 3 min"},
+		"vanished, back, and ended": {pastEvents{vanished, again}, "Jan 2 11:00 to 11:55 UTC, 8 min (2×)"},
+		"twice":                     {pastEvents{ended, again}, "Jan 2 11:00 to 11:55 UTC, 8 min (2×)"},
+		"two causes":                {pastEvents{ended, other}, "Jan 1 12:00 to Jan 2 12:00 UTC, 24 h"},
 	} {
 		h := newHistoryPage(timeRange{From: noon.Add(-24 * time.Hour), To: noon}, "", "", tc.events, noon)
 		if got := h.HeadlineTime(); got != tc.want {
