@@ -45,12 +45,13 @@ func TestOnlyPodsGetAnswers(t *testing.T) {
 
 	got := run.Until(t, "the answers of the pod count", func(s checktest.Seen) bool {
 		const note = "it answers pods, but not this node: pods with hostNetwork do not reach it"
-		return s.Is(service.String(), health.OK, note) && s.Is(working.String(), health.OK, note)
+		// Queries run at the same time, so all that a run judges may by chance be those that get an answer.
+		hasLostOne := s.Is(lossy.String(), health.Warning, "answers only some of the queries")
+		return s.Is(service.String(), health.OK, note) && s.Is(working.String(), health.OK, note) && hasLostOne
 	})
 	got.Has(1, "dns_up", service.String())
 	got.Expect(broken.String(), health.Critical, "does not resolve names of the cluster: SERVFAIL")
 	got.Expect(dead.String(), health.Critical, "does not answer: connection refused")
-	got.Expect(lossy.String(), health.Warning, "answers only some of the queries")
 	if !slices.Contains(got.Facts, health.Fact{Name: health.PodsOnly, Subject: "dns", Value: "true"}) {
 		t.Errorf("facts %v", got.Facts)
 	}
