@@ -30,7 +30,7 @@ func TestProtoFile(t *testing.T) {
 
 const problemText = `
 check: "disk" subject: "/" status: 2 reason: "disk / is full: 0 bytes" details_at: 16
-value: 1 threshold: 0.9 unit: "ratio" fault: "full-disk" form: "no-inodes" exhausted: true if_broken: true
+value: 1 threshold: 0.9 unit: "ratio" fault: "full-disk" form: "no-inodes" exhausted: true if_broken: true fault_since_ms: 6000
 blames: "pods n2" rules_out: "device" breaks: "etcd"
 observed_ms: 1000 since_ms: 2000 began_ms: 3000 harm_ms: 4000
 log { source: "etcd" age_ms: 5000 text: "no space" fatal: true } names: "UNIT=etcd" same_as: "admission policy"`
@@ -44,7 +44,7 @@ func compareFrame(t *testing.T, file *prototest.File, signer *credentials.Creden
 		Evidence: health.Evidence{Value: 1, Threshold: 0.9, Unit: "ratio"}, Fault: fault.FullDisk, Form: fault.NoInodes, Exhausted: true, IfBroken: true,
 		Blames: []fault.Suspect{{Fault: fault.Pods, Where: "n2"}}, RulesOut: []fault.Name{fault.Device}, Breaks: []fault.Name{fault.Etcd},
 		SameAs:   []fault.Suspect{{Fault: fault.Admission, Where: "policy"}},
-		Observed: ago(1), Since: ago(2), Began: ago(3), Harm: ago(4),
+		Observed: ago(1), Since: ago(2), Began: ago(3), Harm: ago(4), FaultSince: ago(6),
 		Log: &health.LogLine{Source: "etcd", Time: ago(5), Text: "no space", Fatal: true}, Names: fault.Names{fault.UnitBlank: "etcd"},
 	}
 	problem.Describe("disk / is full", "0 bytes")
