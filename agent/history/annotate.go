@@ -28,7 +28,7 @@ func (r *record) annotate(s *diagnosis.Status) {
 		g.History = spansOf(r.problems[g.ID])
 		shown[g.ID] = g.Status != health.Unknown
 	}
-	s.Recovered = r.recovered(shown)
+	s.Recovered = r.recovered(shown, s.Nodes)
 	s.Lasting = r.lasting()
 }
 
@@ -56,29 +56,47 @@ func spansOf(problems []*problem) (spans []diagnosis.Span) {
 }
 
 // recovered returns the groups that checks have found OK again and that are not shown as wrong, the latest first.
-func (r *record) recovered(shown map[string]bool) (groups []diagnosis.Group) {
+// It leaves out nodes that are silent: the problem may be back there.
+func (r *record) recovered(shown map[string]bool, nodes []diagnosis.Node) (groups []diagnosis.Group) {
 	var found []*problem
+	ongoing := slices.Collect(r.ongoing)
 	for id, problems := range r.problems {
 		last := slices.MaxFunc(problems, func(a, b *problem) int { return a.To.Compare(b.To) })
-		isOver := !shown[id] && !slices.ContainsFunc(problems, func(p *problem) bool { return p.isOngoing() })
+		isOver := !shown[id] && !slices.ContainsFunc(ongoing, last.isBackAs)
 		if isOver && !last.Vanished && last.Status != health.Unknown { // what has only been unknown may never have been wrong
 			found = append(found, last)
 		}
 	}
 	slices.SortFunc(found, func(a, b *problem) int { return cmp.Or(b.To.Compare(a.To), strings.Compare(a.ID, b.ID)) })
+	isSilent := func(name string) bool {
+		n := findNode(nodes, name)
+		return n != nil && !n.Up
+	}
 	for _, p := range found[:min(maxRecovered, len(found))] {
+		reporting := slices.DeleteFunc(slices.Clone(p.Nodes), isSilent)
+		if len(reporting) == 0 && len(p.Nodes) > 0 {
+			continue
+		}
 		groups = append(groups, diagnosis.Group{
 			ID:      p.ID,
 			Check:   p.Check,
 			Subject: p.Subject,
 			Text:    p.Headline(),
-			Nodes:   p.Nodes,
+			Nodes:   reporting,
 			Since:   p.To,
 			History: spansOf(r.problems[p.ID]),
 			Effects: []diagnosis.Group{},
 		})
 	}
 	return groups
+}
+
+// isBackAs reports whether another problem is this one again. Its ID may differ by the form of the fault.
+func (p *problem) isBackAs(other *problem) bool {
+	isSameFault := diagnosis.FaultOfID(p.ID) == diagnosis.FaultOfID(other.ID) && p.Subject == other.Subject
+	hasIt := func(s Stay) bool { return s.To.IsZero() && slices.Contains(p.Nodes, s.Node) }
+	isOnItsNode := isSameFault && slices.ContainsFunc(other.Stays, hasIt)
+	return p.ID == other.ID || isOnItsNode
 }
 
 // lasting returns the last known status of all that is not over. What goes on under another name is not over either.

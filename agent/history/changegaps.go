@@ -59,8 +59,9 @@ func changeGaps(v clusterview.View, q *Query) (events []Event) {
 	return events
 }
 
+// earlier ignores a zero time.
 func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
+	if a.Before(b) || b.IsZero() {
 		return cmp.Or(a, b)
 	}
 	return b

@@ -49,18 +49,12 @@ type Event struct {
 	Stays      []Stay           `json:"stays,omitempty"`       // when each node had it
 	Spans      []diagnosis.Span `json:"spans,omitempty"`       // when it had which status
 	Vanished   bool             `json:"vanished,omitempty"`    // no check has found it OK again: its node or check was removed, or it has got another name
+	Unseen     Unseen           `json:"unseen,omitempty"`      // times at which no record says whether it lasted
 
 	RecordedBy string `json:"recorded_by,omitempty"` // the node that has seen it, if this one has fetched it
 
 	OtherLogs  []diagnosis.LastError `json:"other_logs,omitempty"`   // the errors of other nodes that differ from Log
 	MoreLogsOn []string              `json:"more_logs_on,omitempty"` // nodes with yet other errors, which are left out
-}
-
-// Stay is the time during which one node had a problem.
-type Stay struct {
-	Node string    `json:"node"`        // its name
-	From time.Time `json:"from"`        // when it began there
-	To   time.Time `json:"to,omitzero"` // when it ended there; missing while it lasts
 }
 
 // Evidence returns the lines that the status had.

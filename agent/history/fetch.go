@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/go-kit/log/level"
-
-	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 const (
@@ -36,10 +34,20 @@ const (
 	maxNeeds = 100
 )
 
+// needKind says why events are fetched.
+type needKind int
+
+const (
+	ofGap     needKind = iota // the agent did not run
+	ofSilence                 // no data arrived from some nodes
+	ofEnds                    // fetched events have no end yet
+	unread                    // the file has yet to be searched for the other kinds
+)
+
 // need is a time of which this node lacks events.
 type need struct {
 	Range
-	scope
+	kind     needKind
 	missing  []Range  // of a gap: the parts that no node has supplied yet
 	toAsk    []string // of a silence: the nodes whose events no node has supplied yet
 	due      time.Time
@@ -99,7 +107,7 @@ func (f *fetcher) run(ctx context.Context) {
 			f.addSilences(news)
 			if current := f.history.run.current.Load(); current != nil && !current.From.Equal(f.started) {
 				f.started = current.From
-				f.needs = append(f.needs, &need{scope: scope{kind: unread}, due: time.Now().Add(2 * catchUpTime)})
+				f.needs = append(f.needs, &need{kind: unread, due: time.Now().Add(2 * catchUpTime)})
 			}
 		case <-isDue:
 			f.attempt(ctx, next)
@@ -173,7 +181,6 @@ func (f *fetcher) postpone(n *need) {
 		f.remove(n)
 	case n.kind == ofSilence:
 		n.To = n.due
-		n.nodes = slices.Clone(n.toAsk) // this node sees the others
 	}
 }
 
@@ -204,7 +211,7 @@ func (f *fetcher) readNeeds(ctx context.Context) error {
 	f.needs = slices.DeleteFunc(f.needs, func(n *need) bool { return n.kind == ofGap })
 	for _, r := range without([]Range{{From: now.Add(-Retention), To: f.started}}, known...) {
 		withCatchUp := Range{From: r.From, To: r.To.Add(catchUpTime)}
-		f.needs = append(f.needs, &need{Range: withCatchUp, scope: scope{kind: ofGap}, missing: []Range{withCatchUp}, due: now})
+		f.needs = append(f.needs, &need{Range: withCatchUp, kind: ofGap, missing: []Range{withCatchUp}, due: now})
 	}
 	f.addSilences(events)
 	f.followUpLater()
@@ -230,104 +237,18 @@ func (f *fetcher) addSilence(r Range, nodes []string) {
 		view := f.history.cfg.View()
 		stagger := staggerPerNode * time.Duration(hashOf(view.Self, "")%uint64(len(view.Nodes)+1))
 		i = len(f.needs)
-		f.needs = append(f.needs, &need{Range: r, scope: scope{kind: ofSilence}, due: time.Now().Add(2*catchUpTime + stagger), expires: r.To.Add(maxWait)})
+		f.needs = append(f.needs, &need{Range: r, kind: ofSilence, due: time.Now().Add(2*catchUpTime + stagger), expires: r.To.Add(maxWait)})
 	}
 	n := f.needs[i]
 	n.From = earlier(n.From, r.From)
 	n.To = latest(n.To, r.To)
 	n.due = latest(n.due, n.To.Add(catchUpTime))
-	n.nodes = sortedSet(slices.Concat(n.nodes, nodes))
-	n.toAsk = slices.Clone(n.nodes)
+	n.toAsk = sortedSet(slices.Concat(n.toAsk, nodes))
 }
 
-// followUpLater has the ends of fetched events asked for soon.
+// followUpLater has the ends of fetched events asked for.
 func (f *fetcher) followUpLater() {
-	f.needs = slices.DeleteFunc(f.needs, func(n *need) bool { return n.kind == ofEnds })
-	f.needs = append(f.needs, &need{scope: scope{kind: ofEnds}, due: time.Now().Add(2 * catchUpTime), attempts: quickAttempts})
-}
-
-// fetchGap asks for the parts of a gap that are still missing.
-func (f *fetcher) fetchGap(ctx context.Context, n *need, peer string) (isDone bool, err error) {
-	n.from = n.From
-	n.cut = n.To
-	for _, r := range n.missing {
-		r.From = r.From.Add(-noticeTime) // this node may not have noticed what had just ended
-		err := f.fetch(ctx, peer, r, n.scope, func(events []Event) {
-			n.missing = without(n.missing, timesOf(events, (*Event).isRun)...)
-			f.addSilences(events) // the other node may not have fetched them yet
-		})
-		if err != nil {
-			return false, err
-		}
+	if !slices.ContainsFunc(f.needs, func(n *need) bool { return n.kind == ofEnds }) {
+		f.needs = append(f.needs, &need{kind: ofEnds, due: time.Now().Add(2 * catchUpTime), attempts: quickAttempts})
 	}
-	return len(n.missing) == 0, nil
-}
-
-// fetchSilence asks a node that was silent. It also knows about the others, unless they were silent for it, too.
-func (f *fetcher) fetchSilence(ctx context.Context, n *need, peer string) (isDone bool, err error) {
-	n.from = n.From
-	n.cut = n.To
-	unrecorded := []Range{n.Range}
-	unheard := map[string]bool{}
-	err = f.fetch(ctx, peer, Range{From: n.From.Add(-noticeTime), To: n.To}, n.scope, func(events []Event) {
-		unrecorded = without(unrecorded, timesOf(events, (*Event).isRun)...)
-		for i := range events {
-			if e := &events[i]; e.Kind == Silent && len(e.Nodes) == 1 {
-				unheard[e.Nodes[0]] = true
-			}
-		}
-	})
-	if err != nil {
-		return false, err
-	}
-	n.toAsk = slices.DeleteFunc(n.toAsk, func(node string) bool {
-		wasHeard := len(unrecorded) == 0 && !unheard[node]
-		return node == peer || wasHeard
-	})
-	return len(n.toAsk) == 0, nil
-}
-
-// fetchEnds asks what has become of fetched events that went on, and that this node does not see itself.
-func (f *fetcher) fetchEnds(ctx context.Context, peer string) (isDone bool, err error) {
-	open, err := readEvents(ctx, f.history.cfg.File, `ended >= ? AND event ->> 'recorded_by' IS NOT NULL AND event ->> 'to' IS NULL`,
-		time.Now().Add(-maxWait).UnixMicro())
-	if err != nil {
-		return false, err
-	}
-	for i := range open { // the end may be a little earlier, because it is only stored when it is certain
-		open[i].From = open[i].LastKnown.Add(-time.Minute)
-		open[i].To = open[i].LastKnown
-	}
-	times := timesOf(open, func(*Event) bool { return true })
-	for _, r := range times[max(0, len(times)-quickAttempts):] {
-		if err := f.fetch(ctx, peer, r, scope{kind: ofEnds, from: r.From, cut: r.To}, f.addSilences); err != nil {
-			return false, err
-		}
-	}
-	return len(open) == 0, nil
-}
-
-// fetch stores what a node knows of a time, the oldest piece first. It calls stored with the events of each.
-func (f *fetcher) fetch(ctx context.Context, peer string, r Range, s scope, stored func([]Event)) error {
-	whole := r
-	for r.From.Before(r.To) && wake.Sleep(ctx, piecePause) {
-		asked := time.Now()
-		requestCtx, cancel := context.WithTimeout(ctx, fetchTimeout)
-		piece, err := f.history.cfg.Fetch(requestCtx, peer, Request{Range: r, Now: asked})
-		cancel()
-		if err != nil {
-			return err
-		}
-		events := piece.adopt(peer, asked, time.Now())
-		covered := Range{From: r.From, To: r.From.Add(min(max(piece.Length, slack), r.To.Sub(r.From)))}
-		if err := f.history.storeFetched(ctx, &fetched{events: events, during: covered, whole: whole, scope: s}); err != nil {
-			return err
-		}
-		stored(events)
-		if s.kind != ofEnds && slices.ContainsFunc(events, func(e Event) bool { return e.isOngoing() }) {
-			f.followUpLater()
-		}
-		r.From = covered.To
-	}
-	return ctx.Err()
 }

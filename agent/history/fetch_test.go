@@ -290,7 +290,7 @@ func TestFetchingIntoSmallFile(t *testing.T) {
 			events[j].Subject = fmt.Sprint(i, j)
 			events[j].To = events[j].From
 		}
-		if err := f.writeFetched(&fetched{events: events, scope: scope{cut: time.Now()}}); err != nil {
+		if err := f.writeFetched(events); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -48,8 +48,6 @@ type eventFile struct {
 	path    string  // empty: events are not stored
 	maxSize int     // bytes
 	db      *sql.DB // nil: not open
-
-	corrections map[int64]*correction // by the key under which the recorder writes the event
 }
 
 // write stores events that are new or have changed. It replaces a damaged file, so that the next write
@@ -133,7 +131,7 @@ func (f *eventFile) insert(events []Event) error {
 	}
 	defer func() { _ = tx.Rollback() }() // does nothing after Commit
 	for _, e := range events {
-		if err := f.insertOwn(tx, e); err != nil {
+		if err := insertEvent(tx, e); err != nil {
 			return err
 		}
 	}
@@ -159,7 +157,7 @@ func insertEvent(tx *sql.Tx, e Event) error {
 		return err
 	}
 	ended := e.To
-	if e.RecordedBy != "" { // this node does not see its end, and must not keep it for ever
+	if e.isFetched() { // this node does not see its end, and must not keep it for ever
 		ended = e.End()
 	}
 	_, err = tx.Exec(`INSERT OR REPLACE INTO event (began, ended, event) VALUES (?, ?, ?)`, began, timeOrNull(ended), string(text))

@@ -60,22 +60,29 @@ func endOfRecord(events []Event) (end time.Time) {
 }
 
 // timesOf returns the times of the selected events, in order and without overlaps.
-func timesOf(events []Event, isSelected func(*Event) bool) (times []Range) {
+func timesOf(events []Event, isSelected func(*Event) bool) []Range {
 	var all []Range
 	for i := range events {
 		if e := &events[i]; isSelected(e) {
 			all = append(all, Range{From: e.From, To: e.To})
 		}
 	}
-	slices.SortFunc(all, func(a, b Range) int { return a.From.Compare(b.From) })
-	for _, r := range all {
-		if last := len(times) - 1; last >= 0 && r.From.Sub(times[last].To) < minGap {
-			times[last].To = latest(times[last].To, r.To)
+	return joinRanges(all, minGap)
+}
+
+func (r Range) overlaps(other Range) bool { return r.From.Before(other.To) && other.From.Before(r.To) }
+
+// joinRanges sorts times, and makes one of those that are less than pause apart.
+func joinRanges(times []Range, pause time.Duration) (joined []Range) {
+	slices.SortFunc(times, func(a, b Range) int { return a.From.Compare(b.From) })
+	for _, r := range times {
+		if last := len(joined) - 1; last >= 0 && r.From.Sub(joined[last].To) < pause {
+			joined[last].To = latest(joined[last].To, r.To)
 		} else {
-			times = append(times, r)
+			joined = append(joined, r)
 		}
 	}
-	return times
+	return joined
 }
 
 // without returns the parts of times that are not among the removed ones, and last at least minGap.

@@ -147,7 +147,7 @@ func (h *History) writeBatches(ctx context.Context, batches <-chan []Event) {
 	for {
 		select {
 		case piece := <-h.pieces:
-			piece.done <- h.file.writeFetched(piece)
+			piece.done <- h.file.writeFetched(piece.events)
 		case batch, isOpen := <-batches:
 			if !isOpen {
 				return

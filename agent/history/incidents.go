@@ -93,7 +93,7 @@ func (h *History) Recent(ctx context.Context, after time.Time) []Event {
 		return nil
 	}
 	events, _ := blocking.Try(func() ([]Event, error) { // writing logs what is wrong with the file
-		return readEvents(ctx, h.cfg.File, `(ended IS NULL OR ended >= ?) AND event ->> 'kind' IN ('cause', 'group')`, after.UnixMicro())
+		return Read(ctx, h.cfg.File, Query{From: after, Summary: true})
 	}, nil)
-	return events
+	return slices.DeleteFunc(events, func(e Event) bool { return !e.isProblem() })
 }

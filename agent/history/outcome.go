@@ -30,7 +30,10 @@ const (
 	settles           // it is OK, but not yet for settleTime
 	recovered         // its check has found it OK
 	vanished          // its node or its check was removed, or it was muted
+	renamed           // it goes on as another problem
 )
+
+func (o outcome) isEnd() bool { return o == recovered || o == vanished || o == renamed }
 
 // observation is a status, prepared for questions about results.
 type observation struct {
@@ -78,10 +81,16 @@ type sighting struct {
 // see notes that the status has the result.
 func (s *sighting) see(o *observation, key resultKey) {
 	s.missingSince = time.Time{}
-	s.lastSeen = o.now
-	if n := findNode(o.Nodes, key.node); n != nil && !n.Up && n.AgeSeconds != nil && key.check != Silent {
-		s.lastSeen = o.now.Add(-time.Duration(*n.AgeSeconds * float64(time.Second))).Truncate(time.Microsecond)
+	s.lastSeen = o.lastReport(key)
+}
+
+// lastReport returns when the node of a result fell silent, or else the present.
+func (o *observation) lastReport(key resultKey) time.Time {
+	n := findNode(o.Nodes, key.node)
+	if n == nil || n.Up || n.AgeSeconds == nil || key.check == Silent {
+		return o.now
 	}
+	return o.now.Add(-time.Duration(*n.AgeSeconds * float64(time.Second))).Truncate(time.Microsecond)
 }
 
 // follow returns what has become of a result. This alone decides whether something is over.
@@ -93,6 +102,7 @@ func (s *sighting) follow(o *observation, key resultKey) outcome {
 func (s *sighting) followAs(o *observation, key resultKey, result *diagnosis.Problem) outcome {
 	missingSince := cmp.Or(s.missingSince, o.now)
 	s.missingSince = time.Time{}
+	s.lastSeen = earlier(s.lastSeen, o.lastReport(key))
 	n := findNode(o.Nodes, key.node)
 	mayReturn := o.isStarting || findNode(o.Away, key.node) != nil
 	switch {
@@ -120,9 +130,13 @@ func (s *sighting) followAs(o *observation, key resultKey, result *diagnosis.Pro
 }
 
 // end returns when a result has ended with an outcome.
-func (s *sighting) end(how outcome) time.Time {
-	if how == recovered {
+func (s *sighting) end(how outcome, now time.Time) time.Time {
+	switch how {
+	case recovered:
 		return s.missingSince
+	case renamed:
+		return now
+	default:
+		return s.lastSeen
 	}
-	return s.lastSeen
 }

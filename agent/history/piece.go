@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/fnv"
@@ -68,8 +69,9 @@ func (h *History) Piece(ctx context.Context, r Request) (Piece, error) {
 func (p *Piece) adopt(node string, asked, answered time.Time) (events []Event) {
 	offset := p.clockOffset(asked, answered)
 	for _, e := range p.Events {
-		if e.isOngoing() && e.LastKnown.IsZero() {
-			e.LastKnown = p.Sent
+		if e.isOngoing() {
+			e.LastKnown = cmp.Or(e.LastKnown, p.Sent)
+			e.loseSight(e.LastKnown)
 		}
 		if e.Kind != Change { // it has the time of its node, and is the same in all files
 			e.shift(offset)
@@ -105,8 +107,15 @@ func (p *Piece) clockOffset(asked, answered time.Time) time.Duration {
 // shift moves all times that the recording node has taken from its clock.
 func (e *Event) shift(offset time.Duration) {
 	times := []*time.Time{&e.From, &e.To, &e.Since, &e.LastKnown}
+	unseen := []Unseen{e.Unseen}
 	for i := range e.Stays {
 		times = append(times, &e.Stays[i].From, &e.Stays[i].To)
+		unseen = append(unseen, e.Stays[i].Unseen)
+	}
+	for _, u := range unseen {
+		for i := range u {
+			times = append(times, &u[i].From, &u[i].To)
+		}
 	}
 	for i := range e.Spans {
 		times = append(times, &e.Spans[i].From, &e.Spans[i].To)

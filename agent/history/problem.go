@@ -81,21 +81,31 @@ func (p *problem) beginStay(node string, from time.Time) {
 	p.isChanged = true
 }
 
-// endStays ends the stays of all other nodes than sites.
-func (p *problem) endStays(sites map[string]bool, now time.Time) {
+// followStays ends the stays of nodes without a finding, and notes which of the others are unseen.
+func (p *problem) followStays(sites map[string]sight, now time.Time) {
 	for i := range p.Stays {
-		if stay := &p.Stays[i]; stay.To.IsZero() && !sites[stay.Node] {
-			stay.To = p.lastEnd
-			if stay.To.Before(stay.From) { // the diagnosis has put its findings on another node
-				stay.To = now
-			}
-			p.isChanged = true
+		stay := &p.Stays[i]
+		if !stay.To.IsZero() {
+			continue
 		}
+		if site, goesOn := sites[stay.Node]; goesOn {
+			p.isChanged = stay.Unseen.note(site.outcome, site.lastSeen, now) || p.isChanged
+			continue
+		}
+		end, hasEnded := p.ends[stay.Node]
+		if !hasEnded { // the diagnosis has put its findings on another node
+			end = ending{now, renamed}
+		}
+		stay.To = latest(end.at, stay.From)
+		stay.Unseen.endAt(stay.To)
+		stay.Vanished = end.how == vanished
+		p.isChanged = true
 	}
+	clear(p.ends)
 }
 
 // restoreProblems takes over the causes and groups. Versions up to 0.3.0 have stored a cause as both.
-func (r *record) restoreProblems(events []Event, now time.Time) {
+func (r *record) restoreProblems(events []Event, stopped time.Time) {
 	for _, e := range events {
 		if e.Kind != Cause && e.Kind != Group {
 			continue
@@ -110,23 +120,23 @@ func (r *record) restoreProblems(events []Event, now time.Time) {
 		case len(p.Spans) == 0, isLegacy && e.Kind == Cause && !e.isOngoing():
 			continue
 		case isLegacy && e.Kind == Group && e.isOngoing() && slices.ContainsFunc(events, isItsCause):
-			r.end(&e, now)
+			r.end(&e, stopped)
 			continue
 		case e.isOngoing():
 			p.Incident = cmp.Or(e.Incident, incidentID(e.From))
-			r.restoreFindings(p, now)
+			r.restoreFindings(p, stopped)
 		}
 		r.problems[p.ID] = append(r.problems[p.ID], p)
 	}
 }
 
 // restoreFindings gives a problem the results of its check. Those of another fault only say whether it may go on.
-func (r *record) restoreFindings(p *problem, now time.Time) {
+func (r *record) restoreFindings(p *problem, stopped time.Time) {
 	fault := diagnosis.FaultOfID(p.ID)
 	add := func(key resultKey, isConcluded bool) {
 		if r.owners[findingKey{p.ID, key}] == nil {
 			*r.addFinding(p, findingKey{p.ID, key}) = finding{
-				sighting: sighting{lastSeen: cmp.Or(p.LastKnown, now)}, site: key.node, status: p.Spans[len(p.Spans)-1].Status, isConcluded: isConcluded,
+				sighting: sighting{lastSeen: cmp.Or(p.LastKnown, stopped)}, site: key.node, status: p.Spans[len(p.Spans)-1].Status, isConcluded: isConcluded,
 			}
 		}
 	}
@@ -140,5 +150,5 @@ func (r *record) restoreFindings(p *problem, now time.Time) {
 			add(resultKey{node, p.Check, p.Subject}, true)
 		}
 	}
-	p.lastEnd = cmp.Or(p.LastKnown, now)
+	p.lastEnd = cmp.Or(p.LastKnown, stopped)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -23,11 +24,31 @@ const (
 type problem struct {
 	Event
 	findings   map[findingKey]*finding
-	lastEnd    time.Time // of a finding
+	lastEnd    time.Time         // of a finding
+	ends       map[string]ending // of the last finding of each node that has just lost one; may be nil
 	causeSince time.Time
 	vanishedOn map[string]bool // nodes on which no check has found it OK again; may be nil
 	isRestored bool            // it is from the file, and has not been seen since
 	isChanged  bool
+}
+
+// ending is when and how a finding has ended.
+type ending struct {
+	at  time.Time
+	how outcome
+}
+
+// sight is what is known of some findings.
+type sight struct {
+	outcome  outcome // lasts if one does, or else unseen if one is
+	lastSeen time.Time
+}
+
+func (s sight) with(f *finding) sight {
+	if s.lastSeen.IsZero() {
+		return sight{f.outcome, f.lastSeen}
+	}
+	return sight{min(s.outcome, f.outcome), latest(s.lastSeen, f.lastSeen)}
 }
 
 // findingKey has the ID of a group, because a lost quorum consists of the same results as the members that are down.
@@ -173,7 +194,7 @@ func (r *record) updateFindings(o *observation, g *diagnosis.Group, incident *st
 		known.isConcluded = f.IsConcluded
 		known.observed = o.now
 		if _, isSite := slices.BinarySearch(g.Nodes, f.Site); isSite {
-			p.beginStay(f.Site, r.startOf(f.Problem))
+			p.beginStay(f.Site, startOf(f.Problem))
 		}
 		if !slices.Contains(problems, p) {
 			problems = append(problems, p)
@@ -199,9 +220,13 @@ func (r *record) addFinding(p *problem, key findingKey) *finding {
 }
 
 func eventOf(g *diagnosis.Group, status health.Status) Event {
+	var since time.Time
+	for f := range g.Findings() {
+		since = earlier(since, startOf(f.Problem))
+	}
 	return Event{
 		Span:    diagnosis.Span{Status: status},
-		Since:   g.Since,
+		Since:   since,
 		Kind:    Group,
 		ID:      g.ID,
 		Nodes:   g.Nodes,
@@ -226,18 +251,25 @@ func (r *record) followFindings(o *observation, p *problem, successors map[resul
 		isRenamed := f.outcome == lasts && !f.observed.Equal(o.now) && successor != nil
 		if isRenamed {
 			r.join(p.Incident, successor.Incident)
-			f.outcome = vanished
+			f.outcome = renamed
 		}
-		if f.outcome != recovered && f.outcome != vanished {
+		if !f.outcome.isEnd() {
 			continue
 		}
 		delete(p.findings, key)
 		delete(r.owners, key)
-		if end := f.end(f.outcome); !end.Before(p.lastEnd) {
-			p.lastEnd = end
-			p.Vanished = f.outcome == vanished
+		end := f.end(f.outcome, o.now)
+		if p.ends == nil {
+			p.ends = map[string]ending{}
 		}
-		if f.outcome == vanished && !isRenamed {
+		if !end.Before(p.ends[f.site].at) {
+			p.ends[f.site] = ending{end, f.outcome}
+		}
+		if !end.Before(p.lastEnd) {
+			p.lastEnd = end
+			p.Vanished = f.outcome != recovered
+		}
+		if f.outcome == vanished {
 			if p.vanishedOn == nil {
 				p.vanishedOn = map[string]bool{}
 			}
@@ -253,10 +285,11 @@ func (r *record) followFindings(o *observation, p *problem, successors map[resul
 func (f *finding) followIn(o *observation, key findingKey) outcome {
 	result := o.results[key.resultKey]
 	isUnknown := result != nil && result.Status == health.Unknown
+	stillHolds := diagnosis.FaultOfID(key.id) == string(fault.LostQuorum) && o.MayLackQuorum()
 	switch {
 	case f.observed.Equal(o.now) && f.lastSeen.Equal(o.now):
 		return lasts
-	case f.isConcluded && !isUnknown:
+	case f.isConcluded && !isUnknown && !stillHolds:
 		result = nil
 	}
 	return f.followAs(o, key.resultKey, result)
@@ -264,24 +297,24 @@ func (f *finding) followIn(o *observation, key findingKey) outcome {
 
 // followProblem ends the stays of nodes without a finding, and the problem with the last one.
 func (r *record) followProblem(o *observation, p *problem) {
-	sites := map[string]bool{}
-	var lastSeen time.Time
-	mayBeOver := true
+	sites := map[string]sight{}
+	var whole sight
 	for _, f := range p.findings {
-		sites[f.site] = true
+		sites[f.site] = sites[f.site].with(f)
+		whole = whole.with(f)
 		delete(p.vanishedOn, f.site)
-		lastSeen = latest(lastSeen, f.lastSeen)
-		mayBeOver = mayBeOver && f.outcome == unseen
 	}
-	p.endStays(sites, o.now)
+	p.followStays(sites, o.now)
 	if len(p.findings) > 0 {
-		p.isChanged = p.setLastKnown(mayBeOver, lastSeen) || p.isChanged
+		p.isChanged = p.Unseen.note(whole.outcome, whole.lastSeen, o.now) || p.isChanged
+		p.isChanged = p.setLastKnown(whole.outcome == unseen, whole.lastSeen) || p.isChanged
 		p.Vanished = false
 		return
 	}
 	p.Vanished = p.Vanished || len(p.vanishedOn) > 0
 	p.To = latest(p.lastEnd, p.Start())
 	p.LastKnown = time.Time{}
+	p.Unseen.endAt(p.To)
 	p.Spans[len(p.Spans)-1].To = p.To
 	p.isChanged = true
 }

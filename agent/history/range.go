@@ -11,7 +11,10 @@ import (
 )
 
 // Range is a part of the past.
-type Range struct{ From, To time.Time }
+type Range struct {
+	From time.Time `json:"from"`        // its beginning
+	To   time.Time `json:"to,omitzero"` // its end; missing while it lasts
+}
 
 // timeLayout is how the address of a page and its fields have a time, in UTC.
 const timeLayout = "2006-01-02 15:04"

@@ -40,35 +40,59 @@ type Query struct {
 	isOfAllKinds bool
 }
 
-// kinds returns the kinds of events that the query selects, as a JSON array.
-func (q *Query) kinds() string {
+// kinds returns the kinds of events that the query selects.
+func (q *Query) kinds() []string {
 	switch {
 	case q.isOfAllKinds:
-		return `["cause", "group", "result", "silent", "change", "running", "missing"]`
+		return []string{Cause, Group, Result, Silent, Change, Running, Missing}
 	case q.Changes:
-		return `["change", "missing"]`
+		return []string{Change, Missing}
 	case q.Summary:
-		return `["cause", "group", "change", "running", "missing"]`
+		return []string{Cause, Group, Change, Running, Missing}
 	case q.withRuns:
-		return `["cause", "result", "silent", "running", "missing"]`
+		return []string{Cause, Result, Silent, Running, Missing}
 	}
-	return `["cause", "result", "silent", "missing"]`
+	return []string{Cause, Result, Silent, Missing}
+}
+
+func jsonArray(texts []string) string {
+	encoded, _ := json.Marshal(texts) // cannot fail
+	return string(encoded)
 }
 
 // Read returns the events that match a query, the oldest first. Of more than 10,000 or 8 MB it keeps causes before
 // the rest, and the newest first; an event of the kind Missing says so. Another process may write to the file at the
 // same time.
 func Read(ctx context.Context, path string, q Query) ([]Event, error) {
-	events, err := readEvents(ctx, path, `event ->> 'kind' IN (SELECT value FROM json_each(?5))
-		AND (ended IS NULL OR ended >= coalesce(?6, coalesce(?1, (SELECT max(began) FROM event)) - ?2))
-		AND began < coalesce(?7, began + 1)
-		AND (?3 = '' OR event ->> 'kind' IN ('running', 'missing') OR EXISTS (SELECT 1 FROM json_each(event, '$.nodes') WHERE value = ?3))
-		AND (?4 IN ('', event ->> 'check') OR event ->> 'kind' IN ('running', 'missing'))`,
-		timeOrNull(q.Now), q.Since.Microseconds(), q.Node, q.Check, q.kinds(), timeOrNull(q.From), timeOrNull(q.To))
+	events, err := q.read(ctx, path)
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
 	return events, nil
+}
+
+func (q Query) read(ctx context.Context, path string) ([]Event, error) {
+	if q.From.IsZero() && q.Now.IsZero() {
+		newest, err := readEvents(ctx, path, `began = (SELECT max(began) FROM event)`)
+		if len(newest) == 0 {
+			return newest, err
+		}
+		q.Now = newest[0].From
+	}
+	q.From = cmp.Or(q.From, q.Now.Add(-q.Since))
+	events, err := readJoined(ctx, path, `event ->> 'kind' IN (SELECT value FROM json_each(?5))
+		AND (ended IS NULL OR ended >= ?1) AND began < coalesce(?2, began + 1)
+		AND (?3 = '' OR event ->> 'kind' IN ('running', 'missing') OR EXISTS (SELECT 1 FROM json_each(event, '$.nodes') WHERE value = ?3))
+		AND (?4 IN ('', event ->> 'check') OR event ->> 'kind' IN ('running', 'missing'))`,
+		q.From.UnixMicro(), timeOrNull(q.To), q.Node, q.Check, jsonArray(q.kinds()))
+	return slices.DeleteFunc(events, func(e Event) bool { return e.isProblem() && !q.selects(&e) }), err
+}
+
+// selects is for problems, which may have other times and nodes after they were joined.
+func (q *Query) selects(e *Event) bool {
+	isOfNode := q.Node == "" || slices.Contains(e.Nodes, q.Node)
+	isOfTime := !e.known().To.Before(q.From) && e.From.Before(cmp.Or(q.To, forever))
+	return isOfNode && isOfTime && slices.Contains(q.kinds(), e.Kind)
 }
 
 var errNotStored = errors.New("this agent stores no history")

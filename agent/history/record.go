@@ -86,7 +86,8 @@ func (h *History) RestoreBegan(problems []diagnosis.Problem) {
 	}
 	for i := range problems {
 		p := &problems[i]
-		if known := h.record.results[keyOf(p)]; known != nil && known.isOfFault(string(p.Fault), string(p.Form)) {
+		known := h.record.results[keyOf(p)]
+		if known != nil && known.isOfFault(string(p.Fault), string(p.Form)) && p.FaultSince.IsZero() {
 			p.Began = known.Start()
 		}
 	}
@@ -97,15 +98,24 @@ func (h *History) RestoreBegan(problems []diagnosis.Problem) {
 func (h *History) restore() {
 	now := time.Now()
 	events, err := blocking.Try(func() ([]Event, error) {
-		return readEvents(context.Background(), h.cfg.File, `ended IS NULL OR ended >= ? AND event ->> 'kind' IN ('cause', 'group') AND event ->> 'recorded_by' IS NULL`,
+		return readEvents(context.Background(), h.cfg.File, `event ->> 'recorded_by' IS NULL AND (ended IS NULL
+			OR ended >= ? AND event ->> 'kind' IN ('cause', 'group')
+			OR began = (SELECT max(began) FROM event WHERE event ->> 'kind' = 'running' AND event ->> 'recorded_by' IS NULL))`,
 			now.Add(-annotatedTime).UnixMicro())
 	}, nil)
 	if isDamage(err) {
 		h.readDamage.Store(true)
 	}
+	stopped := earlier(endOfRecord(events), now)
 	r := newRecord()
-	r.restoreResults(events, now)
-	r.restoreProblems(events, now)
+	for i := range events {
+		if e := &events[i]; e.isOngoing() && e.isProblem() {
+			e.loseSight(cmp.Or(e.LastKnown, stopped))
+			r.store(e)
+		}
+	}
+	r.restoreResults(events, stopped)
+	r.restoreProblems(events, stopped)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.record = r

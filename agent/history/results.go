@@ -12,24 +12,10 @@ import (
 type result struct {
 	Event
 	sighting
-	faultSince time.Time // when the subject last had another fault; zero if it has not
 }
 
-// startOf returns when a problem began. Its own start may be that of an earlier fault of its subject.
-func (r *record) startOf(p *diagnosis.Problem) time.Time {
-	known := r.results[keyOf(p)]
-	switch {
-	case known == nil:
-		return p.Start()
-	case known.isOtherFault(string(p.Fault)):
-		return latest(p.Start(), known.lastSeen)
-	}
-	return latest(p.Start(), known.faultSince)
-}
-
-func (r *result) isOtherFault(fault string) bool {
-	return r.Status != health.Unknown && r.Fault != "" && fault != "" && fault != r.Fault
-}
+// startOf returns when a problem began. Its subject may have had another fault before.
+func startOf(p *diagnosis.Problem) time.Time { return latest(p.Start(), p.FaultSince) }
 
 // updateStatus notes since when the cluster has its status.
 func (r *record) updateStatus(o *observation) {
@@ -62,7 +48,7 @@ func (r *record) updateResults(o *observation) {
 		}
 		r.updateResult(o, keyOf(p), &Event{
 			Span:    diagnosis.Span{Status: p.Status},
-			Since:   p.Start(),
+			Since:   startOf(p),
 			Kind:    Result,
 			Nodes:   []string{p.Node},
 			Check:   p.Check,
@@ -103,10 +89,11 @@ func (r *record) observe(known *result, now *Event, o *observation, key resultKe
 			r.store(&known.Event)
 		}
 	case isWorse || o.now.Sub(known.lastSeen) >= settleTime:
-		if known.isOtherFault(now.Fault) {
-			known.faultSince = known.lastSeen
+		end := known.lastSeen
+		if !known.Unseen.since().IsZero() {
+			end = o.now
 		}
-		r.end(&known.Event, known.lastSeen)
+		r.end(&known.Event, end)
 		r.begin(known, now, o)
 	default:
 		return
@@ -123,28 +110,34 @@ func (r *record) begin(known *result, now *Event, o *observation) {
 func (r *record) end(e *Event, to time.Time) {
 	e.To = to
 	e.LastKnown = time.Time{}
+	e.Unseen.endAt(to)
 	r.store(e)
 }
 
 // followResult ends the event of a result that is over, and marks one whose node is silent.
 func (r *record) followResult(o *observation, key resultKey, known *result) {
 	how := known.follow(o, key)
-	if how == recovered || how == vanished {
+	if how.isEnd() {
 		known.Vanished = how == vanished
-		r.end(&known.Event, known.end(how))
+		r.end(&known.Event, known.end(how, o.now))
 		delete(r.results, key)
 		return
 	}
 	n := findNode(o.Nodes, key.node)
 	isSilent := n != nil && !n.Up
+	isNews := known.Unseen.note(how, known.lastSeen, o.now)
 	if how != settles && known.setLastKnown(isSilent && how == unseen, known.lastSeen) {
+		isNews = true
+	}
+	if isNews {
 		r.store(&known.Event)
 	}
 }
 
-func (r *record) restoreResults(events []Event, now time.Time) {
+// restoreResults takes over the results of an agent that has stopped at a time.
+func (r *record) restoreResults(events []Event, stopped time.Time) {
 	for _, e := range events {
-		known := result{Event: e, sighting: sighting{lastSeen: cmp.Or(e.LastKnown, now)}}
+		known := result{Event: e, sighting: sighting{lastSeen: cmp.Or(e.LastKnown, stopped)}}
 		isOfNode := e.Kind == Result || e.Kind == Silent
 		switch {
 		case e.Kind == cluster:

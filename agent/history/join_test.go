@@ -1,0 +1,129 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/health"
+)
+
+func TestJoin(t *testing.T) {
+	w := &world{begin: time.Now().Add(-time.Hour)}
+	at := func(minute float64) time.Time {
+		if minute == 0 {
+			return time.Time{}
+		}
+		return w.at(minute)
+	}
+	// stay takes the beginning and the end, and then those of the times at which it was unseen. 0 is no end.
+	stay := func(node string, minutes ...float64) Stay {
+		s := Stay{Node: node, From: at(minutes[0]), To: at(minutes[1])}
+		for pair := range slices.Chunk(minutes[2:], 2) {
+			s.Unseen = append(s.Unseen, Range{From: at(pair[0]), To: at(pair[1])})
+		}
+		return s
+	}
+	lost := func(s Stay) Stay {
+		s.Vanished = true
+		return s
+	}
+	account := func(recordedBy, errorText string, stays ...Stay) Event {
+		last := stays[len(stays)-1]
+		e := Event{Kind: Cause, ID: "disk", Incident: recordedBy + errorText, RecordedBy: recordedBy, Stays: stays, Unseen: last.Unseen, LastKnown: last.Unseen.since()}
+		e.Span = diagnosis.Span{Status: health.Critical, From: earlier(stays[0].From, last.From), To: last.To}
+		e.Log = &diagnosis.LastError{Node: last.Node, Nodes: []string{last.Node}}
+		e.Log.Text = errorText
+		for _, s := range stays {
+			e.Nodes = append(e.Nodes, s.Node)
+		}
+		return e
+	}
+	for name, tc := range map[string]struct {
+		accounts []Event
+		want     []string // one incident each
+	}{
+		"an end that was noticed late": {
+			[]Event{account("", "x", stay("a", 5, 30, 10, 30)), account("b", "x", stay("a", 5, 15))},
+			[]string{"5-15 [a:5-15] x"},
+		},
+		"what was seen is never cut": {
+			[]Event{account("", "x", stay("a", 5, 30)), account("b", "x", stay("a", 5, 15))},
+			[]string{"5-30 [a:5-30] x"},
+		},
+		"it came back, with another error": {
+			[]Event{account("", "x", stay("a", 5, 40, 10, 30)), account("b", "x", stay("a", 5, 15)), account("b", "y", stay("a", 25, 0, 31, 0))},
+			[]string{"5-15 [a:5-15] x", "25-40 [a:25-40] y"},
+		},
+		"no node has seen it come back": {
+			[]Event{account("", "x", stay("a", 5, 0, 10, 30)), account("b", "x", stay("a", 5, 15))},
+			[]string{"5-15 [a:5-15] x", "30- [a:30-] "},
+		},
+		"losing sight of it is no end": {
+			[]Event{account("", "x", stay("a", 5, 40, 10, 30)), account("b", "x", lost(stay("a", 5, 15)))},
+			[]string{"5-40 [a:5-40] x"},
+		},
+		"no node sees it now": {
+			[]Event{account("", "x", stay("a", 5, 0, 10, 0)), account("b", "x", stay("a", 5, 0, 20, 0))},
+			[]string{"5-? [a:5-] x"},
+		},
+		"an old account does not reach a later stay": {
+			[]Event{account("b", "x", stay("c", 5, 0, 8, 0), stay("a", 6, 0, 8, 0)), account("", "x", stay("a", 30, 35), stay("c", 5, 40))},
+			[]string{"5-40 [a:30-35 a:6-8 c:5-40] x"},
+		},
+	} {
+		for order := range 2 {
+			t.Run(fmt.Sprint(name, " ", order), func(t *testing.T) {
+				events := slices.Clone(tc.accounts)
+				if order == 1 {
+					slices.Reverse(events)
+				}
+				var got []string
+				for _, incident := range Incidents(join(events)) {
+					var rows []string
+					for _, p := range incident.Problems() {
+						row := w.describe(p.Start(), &p.Event) + w.describeStays(p.Stays) + " "
+						if p.Log != nil {
+							row += p.Log.Text
+						}
+						rows = append(rows, row)
+					}
+					got = append(got, strings.Join(rows, " + "))
+				}
+				if diff := cmp.Diff(tc.want, got); diff != "" {
+					t.Errorf("(-want +got):\n%s", diff)
+				}
+			})
+		}
+	}
+}
+
+// Nodes fetch from each other what they have fetched. That must not multiply it.
+func TestFetchingAgainAddsNothing(t *testing.T) {
+	now := time.Now().Truncate(time.Second)
+	ago := func(minutes int) time.Time { return now.Add(-time.Duration(minutes) * time.Minute) }
+	events := []Event{
+		{Span: diagnosis.Span{From: ago(9), To: ago(5)}, Kind: Result, Check: "disk"},
+		{Span: diagnosis.Span{From: ago(4), To: ago(6)}, Since: ago(8), Kind: Result, Check: "etcd"}, // its node was silent by then
+		{Span: diagnosis.Span{From: ago(3)}, LastKnown: ago(1), Unseen: Unseen{{From: ago(1)}}, Kind: Group, ID: "dns", Incident: "1"},
+		{Span: diagnosis.Span{From: ago(2), To: ago(2)}, Kind: Change, ID: "a 1"},
+	}
+	for i := range events {
+		events[i].Nodes = []string{"a"}
+		events[i].RecordedBy = "b"
+	}
+	f := newFile(t)
+	for range 3 {
+		if err := f.writeFetched(slices.Clone(events)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if stored, err := readEvents(t.Context(), f.path, "true"); len(stored) != len(events) {
+		t.Errorf("the file has %+v, %v", stored, err)
+	}
+}
