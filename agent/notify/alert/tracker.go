@@ -39,6 +39,8 @@ type Episode struct {
 	SeenAt    time.Time        `json:"-"` // when the cause was last present, or may have been
 	// IsSilenced keeps the episode from being due. It does not end it.
 	IsSilenced bool `json:"-"`
+	// IsUnseen is set if it is absent, but this node would not see it.
+	IsUnseen bool `json:"-"`
 
 	dueAt      time.Time
 	stillLasts bool // it is not shown as a cause, but the record of incidents has no end for it
@@ -102,7 +104,8 @@ func (t Tracker) Update(status *diagnosis.Status, from Origin, now time.Time) {
 			e.LastDue = now
 		}
 		e.stillLasts = !e.IsPresent && !e.isReplaced && status.StillLasts(diagnosis.Place{ID: e.CauseID, Node: e.Place().Node}, e.severity())
-		if e.IsPresent || silencedPlaces[e.Place()] || e.stillLasts || !isVisible(status, e.Place().Node) {
+		e.IsUnseen = !e.IsPresent && !isVisible(status, e.Place().Node)
+		if e.IsPresent || silencedPlaces[e.Place()] || e.stillLasts || e.IsUnseen {
 			e.SeenAt = now
 		}
 	}

@@ -68,17 +68,26 @@ func describeCause(c *diagnosis.Cause) *chat.Message {
 func describeEnd(news []alertNews) *chat.Message {
 	var nodes []string
 	var end time.Time
+	var doubt model.LabelValue
 	for _, a := range news {
 		if node := a.Place().Node; node != "" && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
+		doubt = cmp.Or(doubt, a.Annotations[unconfirmed])
 		if a.SeenAt.After(end) {
 			end = a.SeenAt
 		}
 	}
-	m := &chat.Message{Severity: health.OK, Title: "RESOLVED: " + string(news[0].Labels["summary"])}
+	summary := string(news[0].Labels["summary"])
+	m := &chat.Message{Severity: health.OK, Title: "RESOLVED: " + summary}
 	if len(nodes) > 0 {
 		m.Lines = append(m.Lines, "Nodes: "+text.List(nodes, maxNamedNodes))
+	}
+	if doubt != "" {
+		m.Severity = health.Unknown
+		m.Title = "NO LONGER REPORTED: " + summary
+		m.Lines = append(m.Lines, "Last seen: "+text.Time(end), string(doubt))
+		return m
 	}
 	m.Lines = append(m.Lines, "Ended: "+text.Time(end))
 	return m

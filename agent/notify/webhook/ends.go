@@ -28,12 +28,23 @@ func (r *receiver) withRecordedEnds(ctx context.Context, news []alertNews, now t
 		}
 		corrected := *a.Episode // other receivers use it at the same time
 		corrected.SeenAt = stay.To
-		if corrected.StartsAt.After(stay.To) {
+		isTakenOver := a.Cause == nil && stay.From.Before(a.StartsAt)
+		if isTakenOver || a.StartsAt.After(stay.To) {
 			corrected.StartsAt = stay.From
 		}
-		news[i].Episode = &corrected
+		news[i].Episode = withEndNote(corrected, stay)
 	}
 	return append(news, missedNodes(events, news)...)
+}
+
+// unconfirmed is the annotation of an alert that has ended although no check has found it OK again.
+const unconfirmed = "unconfirmed"
+
+func withEndNote(e alert.Episode, stay history.Stay) *alert.Episode {
+	if stay.Vanished {
+		e.Annotations = e.Annotations.Merge(model.LabelSet{unconfirmed: "It may still be broken: an agent has left, or a check was turned off."})
+	}
+	return &e
 }
 
 // missedNodes returns, for the last message about a cause, the nodes that had it only between two messages.
@@ -58,11 +69,11 @@ func missedNodes(events []history.Event, news []alertNews) (missed []alertNews) 
 			continue
 		}
 		labels := first.Labels.Merge(model.LabelSet{"node": model.LabelValue(node)})
-		episode := &alert.Episode{
+		episode := alert.Episode{
 			Alert:   alert.Alert{Labels: labels, Annotations: model.LabelSet{"summary": alert.Summary(labels)}},
 			CauseID: first.CauseID, StartsAt: stay.From, SeenAt: stay.To,
 		}
-		missed = append(missed, alertNews{episode, true})
+		missed = append(missed, alertNews{withEndNote(episode, stay), true})
 	}
 	return missed
 }

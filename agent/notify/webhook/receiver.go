@@ -148,8 +148,11 @@ func (r *receiver) selectNews(alerts []*alert.Episode, now time.Time) (news []al
 		hasEnded := !told.isOpen() && !a.IsPresent
 		isAbsent := hasEnded || a.IsOver(told.absence(), now)
 		if told.needsMessage() || a.IsPresent {
-			news = append(news, alertNews{a, isAbsent})
 			isOver = isOver && isAbsent
+			mayBeToldOver := a.IsUnseen && !isAbsent && !told.needsRepeat() // by the other side of a partition
+			if !mayBeToldOver {
+				news = append(news, alertNews{a, isAbsent})
+			}
 		}
 		isOpen = isOpen || told.isOpen()
 		isOpenAndPresent := told.isOpen() && a.IsPresent
