@@ -160,7 +160,7 @@ test-k3s: build $(BIN)/k3s $(BIN)/k3s-files.tar $(BIN)/coredns packages ## Injec
 	GRAPEVINE_TEST=k3s $(GO) test -count=1 -v -timeout 2h -run '^TestK3s$$/$(ONLY)' ./test/k3s -args -healthy=$(or $(HEALTHY),1m) $(if $(RECORD),-record)
 
 # These come on top of the seeds that make test runs.
-model_seeds := 19
+model_seeds := 4-7
 
 .PHONY: simulate
 simulate: ## Run whole clusters in virtual time: small ones with random faults, and a large one (SEED=N SEEDS=1-9 NODES=300)

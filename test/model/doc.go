@@ -15,6 +15,5 @@
 //
 //	go test ./test/model -seeds=7,20-29
 //
-// The agents have their own randomness, so a seed that has failed may need -count=10 to fail again. Not all seeds pass: where
-// restarts and partitions follow each other closely, some rows that are fetched from other nodes have wrong times.
+// The agents have their own randomness, so a seed that has failed may need -count=10 to fail again.
 package model

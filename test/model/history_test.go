@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/history"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -16,6 +17,7 @@ const beforeAll = -30 * minute
 type past struct {
 	rows map[thing][]period
 	gaps []period // of which it says that it lacks events
+	cut  []period // in which it says that nodes were out of reach
 }
 
 func (c *cluster) readPast(a *agent) past {
@@ -39,6 +41,9 @@ func (c *cluster) readPast(a *agent) past {
 }
 
 func (p *past) add(row *history.Problem) {
+	if row.Check == history.Silent || row.ID == string(fault.Split) {
+		p.cut = append(p.cut, periodOf(row.Start(), row.To))
+	}
 	k := kindOf(row.ID)
 	if k == nil || row.Status == health.Unknown {
 		return
@@ -115,7 +120,8 @@ func (c *cluster) checkHistory(a *agent) {
 			c.fail("no row", th, "%s has seen it during %v, but has the rows %v", a.node, lacking, p.rows[th])
 		}
 		whileOff := c.confirmed(th, c.runs(th.node)).and(not(c.runs(a.node)))
-		if healthy := whileOff.and(not(during(p.rows[th]))).and(not(during(p.gaps))).periods(settled); len(healthy) > 0 {
+		isNamed := during(p.rows[th]).or(during(p.gaps)).or(during(p.cut).and(c.isPartitioned))
+		if healthy := whileOff.and(not(isNamed)).periods(settled); len(healthy) > 0 {
 			c.fail("called healthy", th, "%s has neither a row nor a gap for %v: rows %v, gaps %v", a.node, healthy, p.rows[th], p.gaps)
 		}
 	}

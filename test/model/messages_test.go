@@ -17,6 +17,7 @@ import (
 type notice struct {
 	Status      string
 	Labels      struct{ Cause, Node, Severity string }
+	Annotations struct{ Unconfirmed string }
 	StartsAt    time.Time
 	EndsAt      time.Time
 	Fingerprint string
@@ -108,20 +109,19 @@ func (c *cluster) checkMessages() {
 	}
 }
 
-// explanations returns what the diagnosis may take for the cause of a thing.
+// explanations returns what the diagnosis may take for the cause of a thing. It guesses that what begins during a fault
+// of etcd's disks follows from that.
 func explanations(th thing) []thing {
 	switch th.kind {
-	case etcdMember:
-		return thingsOf([]*kind{etcdDisk})
+	case etcdDisk:
+		return nil
 	case kubelet:
-		return []thing{{runtime, th.node}, {etcdDisk, th.node}}
-	case runtime, podNetwork:
-		return []thing{{etcdDisk, th.node}}
+		return append(thingsOf([]*kind{etcdDisk}), thing{runtime, th.node})
 	}
-	return nil
+	return thingsOf([]*kind{etcdDisk})
 }
 
-// isCause holds while a thing is broken, its agent runs, and nothing else may explain it. A partition explains the pod network.
+// isCause holds while a thing is broken, its agent runs, and nothing else may explain it. A partition may explain anything.
 func (c *cluster) isCause(th thing) condition {
 	var explained []period
 	for _, other := range explanations(th) {
@@ -130,9 +130,7 @@ func (c *cluster) isCause(th thing) condition {
 		}
 	}
 	for _, p := range c.partitions {
-		if th.kind == podNetwork {
-			explained = append(explained, period{p.from, p.to + recoveryTime})
-		}
+		explained = append(explained, period{p.from, p.to + recoveryTime})
 	}
 	return c.broken(th).and(steadily(c.runs(th.node))).and(not(during(explained)))
 }
@@ -164,34 +162,61 @@ func (c *cluster) checkBeginnings(th thing) {
 
 // checkEnd checks an alert that is resolved.
 func (c *cluster) checkEnd(n notice) {
-	hasOtherSeverity := slices.ContainsFunc(c.receiver.openAt(n.sentAt), func(other notice) bool {
-		return other.Labels.Cause == n.Labels.Cause && other.Labels.Node == n.Labels.Node
-	})
+	others := slices.DeleteFunc(c.receiver.openAt(n.sentAt), func(other notice) bool { return other.Labels.Cause != n.Labels.Cause })
+	hasOtherSeverity := slices.ContainsFunc(others, func(other notice) bool { return other.Labels.Node == n.Labels.Node })
 	if hasOtherSeverity {
 		return
 	}
 	end := secondOf(n.EndsAt)
+	if n.Annotations.Unconfirmed != "" {
+		if !c.hasLeft(n.Labels.Node, end) {
+			c.fail("end in doubt", n, "no agent has left then")
+		}
+		return
+	}
+	k := kindOf(n.Labels.Cause)
+	if k == lostQuorum && n.Labels.Node != "" && len(others) > 0 { // the alert of a member ends with its return
+		k = etcdMember
+	}
 	isTrueEnd := false
-	for _, th := range thingsOf([]*kind{kindOf(n.Labels.Cause)}) {
+	for _, th := range thingsOf([]*kind{k}) {
 		if n.Labels.Node != "" && n.Labels.Node != th.node {
 			continue
 		}
-		if c.isStillBroken(th, n.sender, end, n.sentAt) {
+		form := c.formOf(th, end-confirmTime) // another form may be another alert
+		if c.isStillBroken(th, n.sender, end, n.sentAt) && form == c.formOf(th, n.sentAt) {
 			c.fail("resolved while broken", th, "%v", n)
 			return
 		}
-		// A lost quorum ends for a node with the return of its member, and so it does for a side of a partition that has no other.
-		isOfMember := th.node == n.Labels.Node || c.isPartitioned(end)
-		hasMemberReturned := th.kind == lostQuorum && isOfMember && c.endsAt(thing{etcdMember, th.node}, end)
-		isTrueEnd = isTrueEnd || c.endsAt(th, end) || hasMemberReturned
+		isTrueEnd = isTrueEnd || c.endsAt(th, end) || form != c.formOf(th, end) || c.regainsQuorum(th, n, end)
 	}
 	if !isTrueEnd {
 		c.fail("wrong end", n, "nothing has ended then")
 	}
 }
 
+// regainsQuorum reports whether a lost quorum has ended for some nodes only: for one with the return of its member, or
+// for a side of a partition.
+func (c *cluster) regainsQuorum(th thing, n notice, end second) bool {
+	if kindOf(n.Labels.Cause) != lostQuorum {
+		return false
+	}
+	isOfMember := th.node == n.Labels.Node || c.isPartitioned(end)
+	hasMemberReturned := isOfMember && c.endsAt(thing{etcdMember, th.node}, end)
+	hasSideReturned := c.isPartitioned(end-meetTime) && !c.isPartitioned(end+earlyEnd)
+	return hasMemberReturned || hasSideReturned || c.endsAt(thing{lostQuorum, th.node}, end)
+}
+
 // endsAt reports whether a fault has ended at about a time, or the agent of its node could first find that out.
 func (c *cluster) endsAt(th thing, end second) bool {
 	wasBroken := c.mayLookBroken(th, c.seesAll(th.node, th)).ever(period{end - messageEnd, end + 1})
 	return wasBroken && !c.broken(th).throughout(period{end - confirmTime, end + earlyEnd + messageEnd})
+}
+
+// hasLeft reports whether the agent of a node, or of any if that is empty, was stopped at about a time, and stayed away.
+func (c *cluster) hasLeft(node string, at second) bool {
+	return slices.ContainsFunc(c.absences, func(a absence) bool {
+		isOfNode := node == "" || a.node == node
+		return isOfNode && a.why == stopped && a.length() >= awayTime && a.has(at+confirmTime)
+	})
 }

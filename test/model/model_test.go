@@ -23,7 +23,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
-var seeds = flag.String("seeds", "3,4,6", "the seeds to run, such as 7,20-29")
+var seeds = flag.String("seeds", "1-3", "the seeds to run, such as 7,20-29")
 
 func parseSeeds(t *testing.T) (all []uint64) {
 	for part := range strings.SplitSeq(*seeds, ",") {

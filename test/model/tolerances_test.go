@@ -14,6 +14,8 @@ const (
 	earlyEnd second = 6
 	// meetTime is how long agents take to exchange results again after a start or a partition.
 	meetTime second = 20
+	// awayTime is how long an agent that was stopped is expected back. Then its node counts as removed.
+	awayTime = 2*minute - confirmTime
 	// fetchTime is how long a node may take to get the past from the others.
 	fetchTime = 3 * minute
 
