@@ -32,6 +32,7 @@ type client struct {
 	timeout time.Duration // for each agent; 0: requestTimeout
 	http    *http.Client
 	output  outputOptions
+	kube    kubeOptions
 
 	readsRefusals bool // JSON with the status 503 is an answer, too
 }
@@ -57,6 +58,7 @@ func (c *client) addFlags(cmd *cobra.Command) {
 	bindVariable(flags, "url", "GRAPEVINE_URL")
 	bindVariable(flags, "http.config.file", "GRAPEVINE_HTTP_CONFIG_FILE")
 	completeFlag(cmd, "url", c.completeURL)
+	c.kube.addFlags(cmd)
 }
 
 // reportNoAnswer prints a noAnswerError and returns the exit code for unknown. It returns other errors. That an
