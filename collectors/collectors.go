@@ -1,11 +1,8 @@
-// Package collectors is the list of all checks. Data flows from them to agent/schedule,
-// which runs them, and on to the mesh.
+//go:build linux
+
 package collectors
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/grapevine-mesh/grapevine/collectors/apiserver"
 	"github.com/grapevine-mesh/grapevine/collectors/certificates"
 	"github.com/grapevine-mesh/grapevine/collectors/check"
@@ -31,7 +28,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/service"
 	"github.com/grapevine-mesh/grapevine/collectors/system"
 	"github.com/grapevine-mesh/grapevine/collectors/textfile"
-	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/smoke"
 )
 
@@ -65,27 +61,4 @@ var list = []check.Check{
 	custom.Check,
 	textfile.Check,
 	notifications.Check,
-}
-
-// Checks has all checks, sorted by name.
-var Checks = slices.SortedFunc(slices.Values(list), func(a, b check.Check) int { return cmp.Compare(a.Name, b.Name) })
-
-// NamesIn returns the names of the checks in an area.
-func NamesIn(area fault.Area) []string {
-	var names []string
-	for _, c := range list {
-		if c.Area() == area {
-			names = append(names, c.Name)
-		}
-	}
-	return names
-}
-
-// Faults returns the faults of all checks. A check may also report the fault of another one.
-func Faults() []*fault.Kind {
-	var faults []*fault.Kind
-	for _, c := range list {
-		faults = append(faults, c.Kinds()...)
-	}
-	return faults
 }

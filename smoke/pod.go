@@ -66,7 +66,9 @@ func (t *Task) serve(ctx context.Context, stdout io.Writer) error {
 	err := responder.Run(ctx)
 	if err == nil && t.EndSandbox && os.Getpid() != 1 {
 		// Process 1 is that of the sandbox. Not every runtime allows a container to signal it.
-		_ = syscall.Kill(1, syscall.SIGTERM)
+		if sandbox, err := os.FindProcess(1); err == nil {
+			_ = sandbox.Signal(syscall.SIGTERM)
+		}
 	}
 	return err
 }

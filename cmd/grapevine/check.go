@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -75,13 +77,6 @@ Checks:
 	enumFlag(cmd, &o.logLevel, "log.level", "", []string{"warn", "debug", "info", "error"}, "Lowest level to log to stderr: "+strings.Join(logging.Levels, ", ")+".")
 	o.output.addFlags(cmd, "json")
 	return cmd
-}
-
-func checkNames() (names []string) {
-	for _, c := range collectors.Checks {
-		names = append(names, c.Name)
-	}
-	return names
 }
 
 func (o *checkOptions) setNames(cmd *cobra.Command, names []string) error {

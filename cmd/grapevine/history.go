@@ -21,6 +21,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/agent/web"
+	"github.com/grapevine-mesh/grapevine/collectors"
 )
 
 // historyOptions are the flags of the commands history and changes.
@@ -200,4 +201,11 @@ func (o *historyOptions) readFile(ctx context.Context, stderr io.Writer) ([]hist
 		_, _ = fmt.Fprintf(stderr, "grapevine: %s is damaged: some events are missing\n", path)
 	}
 	return events, nil
+}
+
+func checkNames() (names []string) {
+	for _, c := range collectors.Checks {
+		names = append(names, c.Name)
+	}
+	return names
 }

@@ -35,10 +35,12 @@ the whole cluster on any of them.
 		&cobra.Group{ID: groupNode, Title: "Run on this node:"},
 		&cobra.Group{ID: groupSetup, Title: "Other commands:"},
 	)
+	if isPlugin() {
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl grapevine"}
+	}
 	root.SetHelpCommand(helpCommand())
 	root.SetCompletionCommandGroupID(groupSetup)
 	root.AddCommand(
-		agentCommand(),
 		statusCommand(),
 		canStopCommand(),
 		historyCommand(),
@@ -47,19 +49,14 @@ the whole cluster on any of them.
 		differencesCommand(),
 		runbookCommand(),
 		membersCommand(),
-		checkCommand(),
 		silenceCommand(),
 		forgetCommand(),
 		testMessageCommand(),
 		keygenCommand(),
 		smokeCommand(),
-		smokePodCommand(),
-		probePodCommand(),
-		keygenPodCommand(),
-		imageCommand(),
-		canaryCommand(),
 		versionCommand(),
 	)
+	root.AddCommand(nodeCommands()...)
 
 	root.PersistentFlags().BoolP("help", "h", false, "Show this help.")
 	root.PersistentFlags().Bool("version", false, "Print the version.")

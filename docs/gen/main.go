@@ -1,7 +1,7 @@
 // Command gen writes docs/metrics.md, docs/checks.md and docs/api.md from the descriptions in
 // the code, alerts/prometheusrule.yaml from the rules for Prometheus, and the settings of the
 // checks into the schema of the Helm chart. It also fills the marked blocks of README.md and of the runbooks.
-// Run it at the root of the repository.
+// And it writes the list of checks for macOS and Windows. Run it at the root of the repository.
 package main
 
 import (
@@ -26,12 +26,13 @@ func main() {
 // generators returns what writes each file.
 func generators() map[string]func(*bytes.Buffer) error {
 	all := map[string]func(*bytes.Buffer) error{
-		"docs/metrics.md":            metrics,
-		"docs/checks.md":             checksPage,
-		"docs/api.md":                apiPage,
-		"alerts/prometheusrule.yaml": rules,
-		chartSchema:                  valuesSchema,
-		"README.md":                  readme,
+		"docs/metrics.md":                metrics,
+		"docs/checks.md":                 checksPage,
+		"docs/api.md":                    apiPage,
+		"alerts/prometheusrule.yaml":     rules,
+		chartSchema:                      valuesSchema,
+		"collectors/collectors_other.go": portableList,
+		"README.md":                      readme,
 	}
 	for _, r := range runbooks() {
 		all[r.file()] = r.write

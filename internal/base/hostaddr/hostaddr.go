@@ -6,9 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"strings"
-
-	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
 )
 
 // Host returns an address without its port and brackets.
@@ -37,6 +34,5 @@ func IsOwn(address string) bool {
 	if ip == nil || ip.IsUnspecified() {
 		return false
 	}
-	routes, _ := netlink.RouteGet(ip) // it fails if there is no route
-	return len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
+	return hasLocalRoute(ip)
 }

@@ -16,8 +16,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -103,30 +101,6 @@ func (l *look) follow(path string) (string, error) {
 	return resolved, nil
 }
 
-// resolveCached is RESOLVE_CACHED of Linux 5.12: openat2 fails instead of asking a disk or a server.
-const resolveCached = 0x20
-
-// findInCache reports whether the kernel knows of a file at a path that has no symbolic links. It cannot hang, and
-// answers for most paths. Its only error is that there is no such file; false alone means that it cannot tell.
-func (f Files) findInCache(path string) (bool, error) {
-	if !filepath.IsAbs(path) || path != filepath.Clean(path) {
-		return false, nil
-	}
-	local := f.Path(path)
-	if hangs.find(local) != nil { // what the kernel remembers of it may be outdated
-		return false, nil
-	}
-	how := unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS | resolveCached}
-	file, err := unix.Openat2(unix.AT_FDCWD, local, &how)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, &fs.PathError{Op: "open", Path: local, Err: err}
-	}
-	if err == nil {
-		_ = unix.Close(file)
-	}
-	return err == nil, nil
-}
-
 // ResolvedPath returns where this program finds a path of the node after following the symbolic links in
 // it. The last element may be a missing file or a pattern. The result is for UseLocal.
 func (f Files) ResolvedPath(path string) string {
@@ -192,7 +166,7 @@ func (f Files) hasEntry(path string) bool {
 // listNames returns the sorted names in a directory, and none if it cannot be read.
 func (f Files) listNames(path string) []string {
 	names, _ := Use(f, path, func(local string) ([]string, error) {
-		directory, err := os.OpenFile(local, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+		directory, err := os.OpenFile(local, os.O_RDONLY|onlyDirectory, 0)
 		if err != nil {
 			return nil, err
 		}

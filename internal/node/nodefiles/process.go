@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/grapevine-mesh/grapevine/internal/addon"
 )
 
@@ -180,19 +178,6 @@ func readCommand(process, program string) (command, bool) {
 		variables:   parseVariables(strings.Split(string(environment), "\x00")),
 		directory:   directory,
 	}, true
-}
-
-// readName returns the name that the kernel has for a process, because the command line may be unavailable while the
-// process hangs. It needs three system calls, and os.ReadFile ten: this is done for each process of the node.
-func readName(process string) string {
-	file, err := unix.Open(process+"/comm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return ""
-	}
-	defer unix.Close(file)
-	var name [addon.MaxProcessName + 1]byte // with a line break
-	length, _ := unix.Read(file, name[:])
-	return strings.TrimSpace(string(name[:max(length, 0)]))
 }
 
 // readStrings returns the strings of a file that ends each with a zero byte.

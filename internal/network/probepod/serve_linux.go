@@ -1,6 +1,3 @@
-// Package probepod lets the agent use the network of a pod. The probe pod only creates sockets, and passes them to the
-// agent through a Unix socket in an emptyDir volume. A socket stays in the network in which it was created, so the pod
-// needs neither privileges nor keys, and the agent does not enter namespaces.
 package probepod
 
 import (
@@ -15,15 +12,6 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
-
-// Port is that of the echo responder in each probe pod.
-const Port = 7998
-
-// A connection carries one request: a key of socketKinds, or askAddresses. After the latter it stays open until the pod
-// or the agent ends.
-const askAddresses = "addresses"
-
-const maxMessage = 128 // bytes
 
 var socketKinds = map[string]struct{ family, kind int }{
 	"tcp4": {unix.AF_INET, unix.SOCK_STREAM},
@@ -95,11 +83,4 @@ func respond(ctx context.Context, conn *net.UnixConn, addresses string, create f
 	}
 	defer unix.Close(fd)
 	_, _, _ = conn.WriteMsgUnix([]byte(request), unix.UnixRights(fd), nil)
-}
-
-// readMessage returns "" if the connection ends.
-func readMessage(conn net.Conn) string {
-	message := make([]byte, maxMessage)
-	length, _ := conn.Read(message)
-	return string(message[:length])
 }

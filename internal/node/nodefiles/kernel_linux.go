@@ -1,0 +1,52 @@
+package nodefiles
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/internal/addon"
+)
+
+// onlyDirectory keeps a FIFO from being opened.
+const onlyDirectory = unix.O_DIRECTORY
+
+// resolveCached is RESOLVE_CACHED of Linux 5.12: openat2 fails instead of asking a disk or a server.
+const resolveCached = 0x20
+
+// findInCache reports whether the kernel knows of a file at a path that has no symbolic links. It cannot hang, and
+// answers for most paths. Its only error is that there is no such file; false alone means that it cannot tell.
+func (f Files) findInCache(path string) (bool, error) {
+	if !filepath.IsAbs(path) || path != filepath.Clean(path) {
+		return false, nil
+	}
+	local := f.Path(path)
+	if hangs.find(local) != nil { // what the kernel remembers of it may be outdated
+		return false, nil
+	}
+	how := unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS | resolveCached}
+	file, err := unix.Openat2(unix.AT_FDCWD, local, &how)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, &fs.PathError{Op: "open", Path: local, Err: err}
+	}
+	if err == nil {
+		_ = unix.Close(file)
+	}
+	return err == nil, nil
+}
+
+// readName returns the name that the kernel has for a process, because the command line may be unavailable while the
+// process hangs. It needs three system calls, and os.ReadFile ten: this is done for each process of the node.
+func readName(process string) string {
+	file, err := unix.Open(process+"/comm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return ""
+	}
+	defer unix.Close(file)
+	var name [addon.MaxProcessName + 1]byte // with a line break
+	length, _ := unix.Read(file, name[:])
+	return strings.TrimSpace(string(name[:max(length, 0)]))
+}
