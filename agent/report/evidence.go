@@ -14,7 +14,7 @@ const labelWidth = len(diagnosis.LabelOnlyHere + ": ")
 // labelled returns a line whose text is aligned with that of the other labels, also where it is wrapped.
 func labelled(to screen.Screen, indent string, label diagnosis.Label, text string) string {
 	padding := strings.Repeat(" ", labelWidth-len(label+":"))
-	return fmt.Sprintln(indent + to.Bold(string(label)+":") + padding + to.WrapAt(printable(text), len(indent)+labelWidth))
+	return fmt.Sprintln(indent + to.Bold(string(label)+":") + padding + to.WrapAt(to.Hints(printable(text)), len(indent)+labelWidth))
 }
 
 // EvidenceLines returns all lines, for texts that are not shortened.

@@ -54,7 +54,7 @@ func (l *layout) add(p priority, needs *block, text string) *block {
 }
 
 // line wraps a text at the width of the screen. Continuation lines begin with indent.
-func (l *layout) line(indent, text string) string { return l.Wrap(text, indent) + "\n" }
+func (l *layout) line(indent, text string) string { return l.Wrap(l.Hints(text), indent) + "\n" }
 
 // fit chooses the blocks to show in a number of rows, and reports whether that is all that matters.
 func (l *layout) fit(rows int) (isComplete bool) {

@@ -15,6 +15,7 @@ type Screen struct {
 	Width  int // in columns; 0: any
 	Height int // in rows; 0: any
 	Color  bool
+	Plugin bool // the user has typed kubectl grapevine
 }
 
 // Codes of ANSI terminals. These colours belong to the 16 that users choose themselves, so they can be read on

@@ -86,7 +86,7 @@ func (o *canStopOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 	to := o.output.screen(stdout)
 	lines := []string{to.Wrap(to.Status(color, answer.Headline()), "")}
 	for _, detail := range answer.Details("--accept") {
-		lines = append(lines, to.Wrap("- "+detail, "  "))
+		lines = append(lines, to.Wrap("- "+to.Hints(detail), "  "))
 	}
 	_, err = fmt.Fprintln(stdout, strings.Join(lines, "\n"))
 	return code, err

@@ -183,7 +183,7 @@ func (o *historyOptions) format(to screen.Screen, events []history.Event) string
 	}
 	written := report.History(to, events)
 	if written == report.NothingWrong && o.query.Node+o.query.Check != "" {
-		return "Nothing was wrong, if the names are right: see grapevine members and grapevine check.\n"
+		return to.Hints("Nothing was wrong, if the names are right: see grapevine members and grapevine check.\n")
 	}
 	return written
 }

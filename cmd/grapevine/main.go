@@ -92,8 +92,9 @@ var continuedLine = regexp.MustCompile(`\n\s+`)
 
 // printError prints one line for each mistake. Indented lines continue the one before.
 func printError(stderr io.Writer, err error) {
-	text := continuedLine.ReplaceAllString(err.Error(), " ")
+	to := screenOf(stderr)
+	text := to.Hints(continuedLine.ReplaceAllString(err.Error(), " "))
 	for line := range strings.Lines(text) {
-		_, _ = fmt.Fprintln(stderr, screenOf(stderr).Wrap("grapevine: "+strings.TrimSpace(line), "  "))
+		_, _ = fmt.Fprintln(stderr, to.Wrap("grapevine: "+strings.TrimSpace(line), "  "))
 	}
 }

@@ -2,7 +2,7 @@ package main
 
 import "github.com/spf13/cobra"
 
-// nodeCommands returns the commands that need a Linux node. node_other.go has their names.
+// nodeCommands returns the commands of nodeCommandNames.
 func nodeCommands() []*cobra.Command {
 	return []*cobra.Command{
 		agentCommand(),

@@ -13,7 +13,7 @@ import (
 
 // nodeCommands returns commands that only say where they run.
 func nodeCommands() (commands []*cobra.Command) {
-	for _, name := range []string{"agent", "check", "image", "canary", "smoke-pod", "probe-pod", "keygen-pod"} {
+	for _, name := range nodeCommandNames {
 		commands = append(commands, &cobra.Command{
 			Use:                name,
 			Short:              "Runs only on a Linux node",

@@ -57,11 +57,12 @@ func printResult[T any](o outputOptions, w io.Writer, result T, format func(scre
 func screenOf(w io.Writer) screen.Screen {
 	file, isFile := w.(*os.File)
 	if !isFile || !term.IsTerminal(int(file.Fd())) {
-		return screen.Screen{}
+		return screen.Screen{Plugin: isPlugin()}
 	}
 	width, height, _ := term.GetSize(int(file.Fd())) // 0 if it is not known
-	hasColor := os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-	return screen.Screen{Width: width, Height: height, Color: hasColor}
+	hasCodes := enableEscapeCodes(file) && os.Getenv("TERM") != "dumb"
+	hasColor := hasCodes && os.Getenv("NO_COLOR") == ""
+	return screen.Screen{Width: width, Height: height, Color: hasColor, Plugin: isPlugin()}
 }
 
 func upperCase(s health.Status) string { return strings.ToUpper(s.String()) }

@@ -97,7 +97,8 @@ func wantsMore(ctx context.Context, terminal *os.File) bool {
 		eraseLine = "\r\x1b[K"
 		quitKeys  = "qQ\x03\x04" // with Ctrl-C and Ctrl-D
 	)
-	fd := int(terminal.Fd())
+	keyboard := keyboardOf(terminal)
+	fd := int(keyboard.Fd())
 	before, err := term.MakeRaw(fd)
 	if err != nil {
 		return true
@@ -110,7 +111,7 @@ func wantsMore(ctx context.Context, terminal *os.File) bool {
 	pressed := make(chan string, 1)
 	go func() { // after a signal it ends with the program
 		key := make([]byte, 16) // an arrow key sends several bytes
-		n, _ := terminal.Read(key)
+		n, _ := keyboard.Read(key)
 		pressed <- string(key[:n])
 	}()
 	select {

@@ -16,6 +16,9 @@ const (
 	groupSetup   = "setup"
 )
 
+// nodeCommandNames are the commands that need a Linux node.
+var nodeCommandNames = []string{"agent", "check", "image", "canary", "smoke-pod", "probe-pod", "keygen-pod"}
+
 // newRootCommand returns the command line, with all subcommands.
 func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
@@ -35,9 +38,6 @@ the whole cluster on any of them.
 		&cobra.Group{ID: groupNode, Title: "Run on this node:"},
 		&cobra.Group{ID: groupSetup, Title: "Other commands:"},
 	)
-	if isPlugin() {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl grapevine"}
-	}
 	root.SetHelpCommand(helpCommand())
 	root.SetCompletionCommandGroupID(groupSetup)
 	root.AddCommand(
@@ -68,6 +68,9 @@ the whole cluster on any of them.
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprintf(".FlagUsagesWrapped %d", helpWidth)))
 	root.InitDefaultHelpCmd()
 	completeSetup(root)
+	if isPlugin() {
+		setUpPlugin(root)
+	}
 	return root
 }
 

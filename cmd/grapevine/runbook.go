@@ -33,7 +33,7 @@ NAME, list all runbooks.`,
 			if name == "" {
 				return 0, printPaged(ctx, stdout, stderr, listRunbooks(screenOf(stdout)))
 			}
-			text, err := readRunbook(name)
+			text, err := readRunbook(name, screenOf(stdout))
 			if err != nil {
 				return 0, err
 			}
@@ -51,17 +51,17 @@ func listRunbooks(to screen.Screen) string {
 		}
 		fmt.Fprintf(&list, "%s\n%s\n", to.Bold(section.Title), table.Layout(to))
 	}
-	return list.String() + "Show one: grapevine runbook NAME\n"
+	return list.String() + to.Hints("Show one: grapevine runbook NAME\n")
 }
 
 // readRunbook returns Markdown in which commands replace the links to other runbooks.
-func readRunbook(name string) (string, error) {
+func readRunbook(name string, to screen.Screen) (string, error) {
 	runbook, _, _ := strings.Cut(name, " ") // the label cause of an alert also has the subject
 	text, err := alerts.Runbook(runbook)
 	if err != nil {
 		return "", fmt.Errorf("there is no runbook %q%s; for an alert, try its label cause or check; grapevine runbook lists all", name, suggest(runbook, alerts.Names()))
 	}
-	return runbookLink.ReplaceAllString(text, "`grapevine runbook $1`"), nil
+	return runbookLink.ReplaceAllString(text, to.Hints("`grapevine runbook $1`")), nil
 }
 
 // runbookLink matches a link to another runbook.

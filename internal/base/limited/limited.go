@@ -54,10 +54,14 @@ func ReadFile(name string, limit int64) ([]byte, error) {
 		return nil, fileTooLarge(name, limit)
 	}
 	file, err := os.Open(name)
-	if err != nil {
+	switch {
+	case err == nil:
+		defer file.Close()
+	case name == os.Stdin.Name(): // Windows has no /dev/stdin
+		file = os.Stdin
+	default:
 		return nil, err
 	}
-	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, limit+1))
 	if int64(len(content)) > limit {
 		return nil, fileTooLarge(name, limit)

@@ -43,7 +43,12 @@ type Files struct {
 func Default() Files { return Files{Proc: "/proc", Sys: "/sys", Root: "/"} }
 
 // Path returns where this program finds a path of the node. It follows no symbolic links.
-func (f Files) Path(path string) string { return filepath.Join(f.Root, path) }
+func (f Files) Path(path string) string {
+	if filepath.VolumeName(path) != "" { // a kubeconfig on Windows
+		return path
+	}
+	return filepath.Join(f.Root, path)
+}
 
 // maxSymlinks is how many symbolic links the kernel follows in one path.
 const maxSymlinks = 40

@@ -2,8 +2,14 @@
 
 package nodefiles
 
+import "os"
+
 const onlyDirectory = 0
 
-func (Files) findInCache(string) (bool, error) { return false, nil }
+// findInCache lets the system follow symbolic links, because this host is no node, and has no other root.
+func (f Files) findInCache(path string) (bool, error) {
+	_, err := os.Stat(f.Path(path))
+	return err == nil, err
+}
 
 func readName(string) string { return "" }
