@@ -30,6 +30,7 @@ import (
 // Config has the values of the flags. File names may be empty: then there is no such file.
 type Config struct {
 	Node        string
+	ClusterName string // for people; empty: Mesh.Cluster. Unlike that, it does not decide who may join
 	Version     string // of this program
 	ConfigFile  string
 	StoragePath string

@@ -109,6 +109,7 @@ var (
 		[]string{"cause", "check", "subject", "node", "status", "summary"}, nil)
 	effectsDesc     = prometheus.NewDesc("grapevine_cause_effects", "Results that are a warning or critical and follow from the cause.", []string{"cause"}, nil)
 	unexplainedDesc = prometheus.NewDesc("grapevine_unexplained", "Results that are not OK and have no known cause.", []string{"check", "status"}, nil)
+	nameDesc        = prometheus.NewDesc("grapevine_cluster_info", "The name of the cluster (--cluster.name); always 1. Absent if it has none.", []string{"name"}, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -116,6 +117,7 @@ func (*Watch) Describe(ch chan<- *prometheus.Desc) {
 	ch <- causeDesc
 	ch <- effectsDesc
 	ch <- unexplainedDesc
+	ch <- nameDesc
 	ch <- causeSilencedDesc
 	ch <- unexplainedSilencedDesc
 	ch <- unknownSilencedDesc
@@ -124,6 +126,9 @@ func (*Watch) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (w *Watch) Collect(ch chan<- prometheus.Metric) {
 	status := w.Status()
+	if name := status.ClusterName(); name != "" {
+		ch <- newGauge(nameDesc, 1, name)
+	}
 	status.collectSilenced(ch)
 	for i := range status.Causes {
 		c := &status.Causes[i]

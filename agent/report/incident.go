@@ -22,14 +22,16 @@ const (
 
 // Source is the history from which a report is made.
 type Source struct {
-	Node string    // that has recorded it; empty for a file
-	Now  time.Time // zero for a file, which ends with its last event
+	Cluster string    // its name; empty if it has none, and for a file
+	Node    string    // that has recorded it; empty for a file
+	Now     time.Time // zero for a file, which ends with its last event
 	// Read returns the causes, groups and changes of a time, or of all times for the zero Range.
 	Read func(history.Range) ([]history.Event, error)
 }
 
 // IncidentReport is one incident, written for a post-mortem.
 type IncidentReport struct {
+	Cluster  string // as in Source
 	Title    string // not escaped
 	Markdown string
 	Choice   Choice        // finds the incident on other nodes, too
@@ -57,7 +59,7 @@ func Incident(source Source, choice Choice) (IncidentReport, error) {
 	if incident == nil {
 		return IncidentReport{}, choice.notFound(r)
 	}
-	w := &incidentWriter{record: r, incident: incident, main: incident.Main(), during: r.timeOf(incident)}
+	w := &incidentWriter{record: r, cluster: source.Cluster, incident: incident, main: incident.Main(), during: r.timeOf(incident)}
 	w.writeSummary()
 	w.writeCauses()
 	w.writeEnding()
@@ -65,12 +67,14 @@ func Incident(source Source, choice Choice) (IncidentReport, error) {
 	w.writeNodes()
 	w.writeNeighbours()
 	w.writeOrigin()
-	return IncidentReport{Title: text.Clip(w.main.Headline(), maxEventText), Markdown: w.markdown.String(), Choice: ChoiceOf(w.main), Time: w.during}, nil
+	title := text.Clip(w.main.Headline(), maxEventText)
+	return IncidentReport{Cluster: source.Cluster, Title: title, Markdown: w.markdown.String(), Choice: ChoiceOf(w.main), Time: w.during}, nil
 }
 
 // incidentWriter writes the parts of a report. It uses lists instead of tables, in which code cannot hold every text.
 type incidentWriter struct {
 	*record
+	cluster  string
 	incident *history.Incident
 	main     *history.Problem
 	during   history.Range
@@ -94,6 +98,9 @@ func dateAndTime(t time.Time) string { return t.UTC().Format(time.DateTime) }
 
 func (w *incidentWriter) writeSummary() {
 	w.line("# Incident: %s\n", markdownText(w.main.Headline()))
+	if w.cluster != "" {
+		w.item("Cluster", markdownText(w.cluster))
+	}
 	w.item("Worst status", w.incident.Status().String())
 	w.item("Began", dateAndTime(w.during.From)+" UTC")
 	end := dateAndTime(w.during.To) + " UTC"

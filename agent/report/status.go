@@ -173,13 +173,16 @@ func (w *statusWriter) addAdvice(c *diagnosis.Cause, heading *block, body priori
 	}
 }
 
-// nodesLine is "8 nodes: 2 critical, 6 ok. As seen from node-3."
+// nodesLine is "8 nodes: 2 critical, 6 ok. As seen from node-3." It begins with the name of the cluster, if that has one.
 func nodesLine(s *diagnosis.Status) string {
 	var parts []string
 	for _, count := range CountStatuses(s.Nodes) {
 		parts = append(parts, fmt.Sprintf("%d %s", count.Nodes, count.Word))
 	}
 	line := fmt.Sprintf("%s: %s. As seen from %s", text.Plural(len(s.Nodes), "node"), cmp.Or(strings.Join(parts, ", "), "none known"), s.Node)
+	if name := s.ClusterName(); name != "" {
+		line = "Cluster " + name + ", " + line
+	}
 	if len(s.Nodes) > 1 && len(s.Partition.Reached) == 1 {
 		line += "; it reaches no other agent"
 	}

@@ -12,7 +12,8 @@ import (
 
 // incidentReport answers with the incident that at= and cause= choose: as HTML for browsers, and else as Markdown.
 func (s *server) incidentReport(w http.ResponseWriter, r *http.Request) {
-	now := s.Diagnosis.Status().Time
+	status := s.Diagnosis.Status()
+	now := status.Time
 	choice := report.Choice{Cause: r.URL.Query().Get("cause")}
 	if written := r.URL.Query().Get("at"); written != "" {
 		var err error
@@ -29,7 +30,7 @@ func (s *server) incidentReport(w http.ResponseWriter, r *http.Request) {
 		}
 		return s.past.query(ctx, history.Query{From: asked.From, To: asked.To})
 	}
-	written, err := report.Incident(report.Source{Node: s.Node, Now: now, Read: read}, choice)
+	written, err := report.Incident(report.Source{Cluster: status.ClusterName(), Node: s.Node, Now: now, Read: read}, choice)
 	switch {
 	case errors.Is(err, report.ErrNoIncident):
 		http.Error(w, err.Error(), http.StatusNotFound)

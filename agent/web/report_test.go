@@ -45,3 +45,21 @@ func TestReportLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestReportNamesTheCluster(t *testing.T) {
+	cfg, _ := testConfig()
+	saved := loadStatus(t, "recorded")
+	saved.status.Cluster = "prod-paris"
+	cfg.Diagnosis = saved
+	cfg.History = savedHistory{}
+	h := newHandler(cfg)
+	if markdown := request(h, "GET", "/report").Body.String(); !strings.Contains(markdown, "\n\n- **Cluster:** `prod-paris`\n") {
+		t.Errorf("the report does not name the cluster: %s", markdown)
+	}
+	for _, path := range []string{"/", "/report", "/runbooks/"} {
+		page := request(h, "GET", path, "Accept", "text/html").Body.String()
+		if !strings.Contains(page, " · prod-paris</title>") || !strings.Contains(page, "<span>prod-paris</span>") {
+			t.Errorf("the title or the header of %s does not name the cluster: %s", path, page)
+		}
+	}
+}

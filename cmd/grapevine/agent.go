@@ -5,11 +5,14 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
@@ -17,6 +20,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/grapevine-mesh/grapevine/agent"
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/base/beat"
@@ -95,6 +99,8 @@ func runAgent(ctx context.Context, cfg agent.Config) (int, error) {
 
 func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	flags.StringVar(&cfg.Node, "node.name", hostname(), "This node's name, unique in the cluster.")
+	valueFlag(flags, &cfg.ClusterName, parseClusterName, "cluster.name", "", "Name of the cluster on the page, and in the status, messages and reports, such as prod-paris. It changes no labels, and may be changed node by node. Default: --mesh.cluster, if that is set.")
+	bindVariable(flags, "cluster.name", "GRAPEVINE_CLUSTER_NAME")
 	flags.StringVar(&cfg.ConfigFile, "config.file", "", "YAML file with checks and thresholds. Reloaded on SIGHUP.")
 	flags.StringVar(&cfg.StoragePath, "storage.path", defaultStorage(), "Directory for data that is kept across restarts.")
 
@@ -109,7 +115,7 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	flags.StringVar(&cfg.Mesh.Advertise, "mesh.advertise", "", "Host or host:port at which other nodes reach --mesh.bind. Default: detected.")
 	namesFlag(flags, &cfg.Mesh.Join, splitHosts, "mesh.join", "Any other node, through which this one finds all: host, or host:port of its --mesh.bind; repeatable.")
 	flags.StringVar(&cfg.MeshService, "mesh.join-service", "", "NAMESPACE/NAME of the agents' Service in Kubernetes: the agent asks the API server for their addresses if --mesh.join leads to none.")
-	flags.StringVar(&cfg.Mesh.Cluster, "mesh.cluster", "grapevine", "Name of the cluster. Nodes of other clusters are refused.")
+	flags.StringVar(&cfg.Mesh.Cluster, "mesh.cluster", diagnosis.Unnamed, "Separates clusters that have the same key: nodes with another value are refused. To name a cluster, use --cluster.name.")
 	flags.StringVar(&cfg.Mesh.SecretFile, "mesh.key-file", "", "File with the key of the mesh, the same for all nodes: grapevine keygen prints it. If it has several lines, the first key is used and all are accepted. Reloaded when it changes.")
 	flags.StringVar(&cfg.MeshTLS.CA, "mesh.tls-ca", "", "Certificate authority of the mesh, PEM.")
 	flags.StringVar(&cfg.MeshTLS.Cert, "mesh.tls-cert", "", "This node's certificate, PEM; its SAN holds the node's name.")
@@ -127,7 +133,7 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 
 	urlsFlag(flags, &cfg.Webhook.Targets, webhook.ParseTarget, "webhook.url", "Where to send a message when a root cause begins or ends: Slack, Mattermost, Discord, Teams, ntfy, or a receiver for Alertmanager's webhooks; repeatable. A prefix names the format: ntfy+https://HOST/TOPIC. Give it to all nodes: one of them sends.")
 	bindVariable(flags, "webhook.url", "GRAPEVINE_WEBHOOK_URL")
-	labelsFlag(flags, &cfg.Webhook.Labels, "webhook.label", "NAME=VALUE to add to the alerts in these messages, such as cluster=paris; repeatable.")
+	labelsFlag(flags, &cfg.Webhook.Labels, "webhook.label", "NAME=VALUE to add to the alerts in these messages, such as team=platform; repeatable.")
 	httpClientFlag(flags, &cfg.Webhook.Client, "webhook.config.file", "File with credentials and TLS for webhooks, in the format of Prometheus' HTTP client configuration.")
 
 	flags.BoolVar(&cfg.Kubernetes.NodeConditions, "kubernetes.node-conditions", false, "Report root causes that are on this node as conditions of the node in Kubernetes, such as StorageReady. Tools may replace the node for that.")
@@ -154,6 +160,19 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	}
 	addNoLogsFlag(flags, &cfg.NoLogs)
 	flags.BoolVar(&cfg.NoDefaultCollectors, "collector.disable-defaults", false, "Run only the checks that are enabled by --collector.NAME. By default every check runs that applies to this node.")
+}
+
+// maxClusterName is in characters. It is also the limit of --mesh.cluster.
+const maxClusterName = 64
+
+// parseClusterName reads a name that fits into the title of a message. It may be empty.
+func parseClusterName(written string) (string, error) {
+	name := strings.TrimSpace(written)
+	isPrintable := utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
+	if !isPrintable || utf8.RuneCountInString(name) > maxClusterName {
+		return "", fmt.Errorf("%q is not a name such as prod-paris: use at most %d printable characters", written, maxClusterName)
+	}
+	return name, nil
 }
 
 // defaultStorage is the directory that systemd gives the service, or that of the

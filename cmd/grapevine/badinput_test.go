@@ -175,6 +175,8 @@ func TestBadInput(t *testing.T) {
 		{"no host", []string{"status", "--url=admin:secret@node 2"}, []string{"--url: "}},
 		{"bad URL of Alertmanager", []string{"--alertmanager.url=alertmanager:9093"}, []string{"--alertmanager.url: "}},
 		{"bad URL of a webhook", []string{"--webhook.url=chat.example.org"}, []string{"--webhook.url: "}},
+		{"two lines as the name of a cluster", []string{"--cluster.name=a\nb"}, []string{`--cluster.name: "a\nb" is not a name`}},
+		{"a long name of a cluster", []string{"--cluster.name=" + strings.Repeat("a", 65)}, []string{"at most 64 printable characters"}},
 		{"no label", []string{"--remote.label=paris"}, []string{`--remote.label: "paris" is not a label`}},
 		{"bad HTTP client configuration", []string{"members", "--http.config.file=" + absent}, []string{"--http.config.file: "}},
 		{"certificate without authority", []string{"keygen", "cert", "--dir=" + t.TempDir(), "--node=n1"}, []string{"keygen ca"}},

@@ -69,6 +69,7 @@ func TestPodValues(t *testing.T) {
 		`"updateStrategy":{"type":"OnDelete"}`,
 		`"app.kubernetes.io/name":"grapevine","team":"platform"`,
 		`"prometheus.io/scrape":"true"`,
+		`{"name":"GRAPEVINE_CLUSTER_NAME","value":"Paris: 1"}`,
 		`{"name":"TZ","value":"UTC"}`,
 		`{"name":"tls","secret":{"secretName":"tls"}}`,
 		`{"name":"tls","mountPath":"/tls"}`,

@@ -17,23 +17,34 @@ const Name = "GrapevineCause"
 
 // Origin is what all alerts of one agent have in common.
 type Origin struct {
+	Cluster    string         // its name; empty if it has none
 	Labels     model.LabelSet // added to every alert, like external_labels of Prometheus
 	StatusPage string         // URL; empty if it is not known yet
 }
 
 // NewOrigin returns the origin of the node that has made the status. scheme is that of its status page.
 func NewOrigin(status *diagnosis.Status, scheme string, labels model.LabelSet) Origin {
+	from := Origin{Cluster: status.ClusterName(), Labels: labels}
 	i := slices.IndexFunc(status.Nodes, func(n diagnosis.Node) bool { return n.Node == status.Node })
-	if i < 0 || status.Nodes[i].Web == "" {
-		return Origin{Labels: labels}
+	if i >= 0 && status.Nodes[i].Web != "" {
+		from.StatusPage = scheme + "://" + status.Nodes[i].Web
 	}
-	return Origin{Labels: labels, StatusPage: scheme + "://" + status.Nodes[i].Web}
+	return from
 }
 
 // Alert is an alert as Alertmanager receives it.
 type Alert struct {
 	Labels      model.LabelSet `json:"labels"`
 	Annotations model.LabelSet `json:"annotations"`
+}
+
+// InCluster returns the alert as it is sent: with the name of its cluster, which may be empty, as an annotation. As a
+// label, the name would make a new alert of each one that is firing, and Alertmanager would not merge it with that of Prometheus.
+func (a Alert) InCluster(name string) Alert {
+	if name != "" {
+		a.Annotations = a.Annotations.Merge(model.LabelSet{"cluster": validText(model.LabelValue(name))})
+	}
+	return a
 }
 
 // New returns the alert for a cause on a node, which may be empty. It has the labels of the Prometheus

@@ -93,7 +93,7 @@ func (s *Sender) update(status diagnosis.Status, now time.Time) (due []alert.Ale
 	for id, a := range s.alerts {
 		if a.IsFiring(now) && s.sentAt[id].IsZero() {
 			s.sentAt[id] = now
-			due = append(due, a.Alert)
+			due = append(due, a.InCluster(status.ClusterName()))
 		}
 	}
 	return due
@@ -125,6 +125,7 @@ func (s *Sender) Deliveries() (all []alert.Delivery) {
 // SendTest sends a test alert to every Alertmanager.
 func (s *Sender) SendTest(ctx context.Context) []alert.Delivery {
 	status := s.cfg.Status()
-	s.send(ctx, []alert.Alert{alert.NewTest(status.Node, alert.NewOrigin(&status, s.cfg.Scheme, s.cfg.Labels))})
+	from := alert.NewOrigin(&status, s.cfg.Scheme, s.cfg.Labels)
+	s.send(ctx, []alert.Alert{alert.NewTest(status.Node, from).InCluster(from.Cluster)})
 	return s.Deliveries()
 }

@@ -31,6 +31,9 @@ func newChatMessage(news []alertNews, from alert.Origin) *chat.Message {
 	default:
 		m = describeEnd(news)
 	}
+	if from.Cluster != "" { // the title is all that a phone shows at first
+		m.Title = from.Cluster + ": " + m.Title
+	}
 	if len(from.Labels) > 0 {
 		m.Lines = slices.Insert(m.Lines, 0, "Labels: "+listLabels(from.Labels))
 	}

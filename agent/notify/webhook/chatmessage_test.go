@@ -21,12 +21,17 @@ import (
 // show sends a message to the mock of a chat, and returns what people read.
 func show(t *testing.T, server *chattest.Server, format *chat.Format, news alertNews) string {
 	t.Helper()
+	return showFrom(t, server, format, news, exampleOrigin)
+}
+
+func showFrom(t *testing.T, server *chattest.Server, format *chat.Format, news alertNews, from alert.Origin) string {
+	t.Helper()
 	target, err := ParseTarget(format.Name + "+" + server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &receiver{Target: target, client: http.DefaultClient}
-	if err := r.deliver(t.Context(), []alertNews{news}, exampleOrigin); err != nil {
+	if err := r.deliver(t.Context(), []alertNews{news}, from); err != nil {
 		t.Fatalf("%s refuses the message about %.100q: %v", format.Name, news.Labels["summary"], err)
 	}
 	return <-server.Messages
@@ -105,7 +110,8 @@ func TestDocumentedChatMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	ntfy, _ := chat.Recognize(&url.URL{Host: "ntfy.sh", Path: "/topic"})
-	shown := show(t, chattest.Start(t, ntfy.Name), ntfy, alertNews{exampleAlert(t), false})
+	from := alert.Origin{Cluster: "prod-paris"}
+	shown := showFrom(t, chattest.Start(t, ntfy.Name), ntfy, alertNews{exampleAlert(t), false}, from)
 	if !strings.Contains(string(manual), strings.ReplaceAll(shown, "\n", "\n    ")) {
 		t.Errorf("docs/notifications.md does not have this message:\n%s", shown)
 	}

@@ -50,14 +50,15 @@ func newMessage(alerts []alertNews, from alert.Origin) message {
 		Status:            resolved,
 		GroupLabels:       group,
 		CommonLabels:      alerts[0].Labels.Clone(),
-		CommonAnnotations: alerts[0].Annotations.Clone(),
+		CommonAnnotations: alerts[0].InCluster(from.Cluster).Annotations.Clone(),
 		ExternalURL:       from.StatusPage,
 		Version:           "4",
 		GroupKey:          "{}:" + group.String(),
 	}
 	for _, a := range alerts {
 		next := messageAlert{
-			Status: a.status(), Alert: a.Alert, StartsAt: a.StartsAt.UTC(), GeneratorURL: from.StatusPage, Fingerprint: a.Labels.Fingerprint().String(),
+			Status: a.status(), Alert: a.InCluster(from.Cluster), StartsAt: a.StartsAt.UTC(),
+			GeneratorURL: from.StatusPage, Fingerprint: a.Labels.Fingerprint().String(),
 		}
 		if a.isOver {
 			next.EndsAt = a.SeenAt.UTC()
@@ -66,7 +67,7 @@ func newMessage(alerts []alertNews, from alert.Origin) message {
 		}
 		m.Alerts = append(m.Alerts, next)
 		keepCommon(m.CommonLabels, a.Labels)
-		keepCommon(m.CommonAnnotations, a.Annotations)
+		keepCommon(m.CommonAnnotations, next.Annotations)
 	}
 	return m
 }

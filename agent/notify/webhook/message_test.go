@@ -169,3 +169,20 @@ func TestChat(t *testing.T) {
 		t.Errorf("another message: %s", <-chat.Messages)
 	}
 }
+
+// The name of the cluster is one more annotation, so receivers take the alert for the one that they know.
+func TestNameChangesOnlyAnnotations(t *testing.T) {
+	news := []alertNews{{exampleAlert(t), false}}
+	named := exampleOrigin
+	named.Cluster = "prod-paris"
+	got := newMessage(news, named)
+	want := newMessage(news, exampleOrigin)
+	if name, ok := want.CommonAnnotations["cluster"]; ok {
+		t.Errorf("a cluster without a name has the annotation %q", name)
+	}
+	want.CommonAnnotations["cluster"] = "prod-paris"
+	want.Alerts[0].Annotations = want.CommonAnnotations
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}

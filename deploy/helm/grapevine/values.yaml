@@ -1,5 +1,9 @@
 # All settings, with their defaults: none has to be set.
 
+# The name of this cluster on the status page, and in the status, messages and reports, such as prod-paris.
+# It can be set or changed at any time, and changes no labels of alerts and series.
+clusterName: ""
+
 # The image of the agents. Test containers and the pods of smoke tests run it, too.
 image:
   repository: localhost/grapevine

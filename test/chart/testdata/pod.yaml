@@ -14,4 +14,5 @@ env: [{name: TZ, value: UTC}]
 extraVolumes: [{name: tls, secret: {secretName: tls}}]
 extraVolumeMounts: [{name: tls, mountPath: /tls}]
 mountPropagation: None
+clusterName: "Paris: 1"
 dataPath: /data/grapevine

@@ -65,6 +65,9 @@ spec:
             - {name: NODE_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
             - {name: GRAPEVINE_ROOTFS, value: /host}
             - {name: GRAPEVINE_PROBE_NAMESPACE, value: {{ quote .Release.Namespace }}}
+            {{- with .Values.clusterName }}
+            - {name: GRAPEVINE_CLUSTER_NAME, value: {{ quote . }}}
+            {{- end }}
             {{- with $webhooks }}
             - {name: GRAPEVINE_WEBHOOK_URL, valueFrom: {secretKeyRef: {name: {{ . }}, key: urls}}}
             {{- end }}
