@@ -59,6 +59,21 @@ build-helm: $(BIN)/helm
 build-amd64 build-arm64: build-%:
 	CGO_ENABLED=0 GOOS=linux GOARCH=$* $(GO) build -ldflags '$(LDFLAGS)' -o $(BIN)/grapevine-linux-$* ./cmd/grapevine
 
+# The same program for laptops, without the commands that need a node.
+clients := darwin-amd64 darwin-arm64 windows-amd64.exe windows-arm64.exe
+client_prefix := $(BIN)/grapevine
+.PHONY: clients $(addprefix client-,$(clients))
+clients: $(addprefix client-,$(clients)) ## Build the clients for macOS and Windows in bin/
+$(addprefix client-,$(clients)): client-%:
+	CGO_ENABLED=0 GOOS=$(firstword $(subst -, ,$*)) GOARCH=$(basename $(lastword $(subst -, ,$*))) \
+	  $(GO) build $(BUILDFLAGS) -ldflags '$(LDFLAGS)' -o $(client_prefix)-$* ./cmd/grapevine
+
+# A target takes two minutes with an empty cache, even without optimization. So each system and each architecture comes once.
+.PHONY: compile-clients
+compile-clients: BUILDFLAGS := -gcflags='all=-N -l -dwarf=false'
+compile-clients: client_prefix := $(BIN)/unoptimized
+compile-clients: client-darwin-arm64 client-windows-amd64.exe ## Fail if the client does not compile for macOS or Windows
+
 # What is written to dist/ depends on the commit alone, and its tag is the version.
 .PHONY: image
 image: BRANCH := HEAD
@@ -72,14 +87,17 @@ image: build ## Write the binaries and container images for amd64 and arm64 to d
 	done
 
 .PHONY: release
-release: image $(BIN)/nfpm $(BIN)/helm $(BIN)/cyclonedx-gomod ## Write all files of a release to dist/: also packages, the chart, SBOMs and checksums
+release: image $(BIN)/nfpm $(BIN)/helm $(BIN)/cyclonedx-gomod ## Write all files of a release to dist/: also clients, packages, the chart, SBOMs and checksums
+	$(MAKE) --no-print-directory clients BRANCH=HEAD client_prefix=dist/grapevine-$(VERSION)
 	$(BIN)/grapevine --help-man >dist/grapevine.1
 	gzip -9nf dist/grapevine.1
 	export VERSION=$(VERSION) LICENSES=dist/LICENSES.txt MANUAL=dist/grapevine.1.gz SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct); \
 	for ARCH in amd64 arm64; do \
 	  export ARCH BINARY=dist/grapevine-$(VERSION)-linux-$$ARCH; \
 	  for kind in deb rpm; do $(BIN)/nfpm package --config=deploy/packages/nfpm.yaml --packager=$$kind --target=dist; done; \
-	  $(BIN)/cyclonedx-gomod bin -json -std -noserial -notimestamp -version=v$(VERSION) -output=$$BINARY.cdx.json $$BINARY; \
+	done; \
+	for binary in $(addprefix dist/grapevine-$(VERSION)-,linux-amd64 linux-arm64 $(clients)); do \
+	  $(BIN)/cyclonedx-gomod bin -json -std -noserial -notimestamp -version=v$(VERSION) -output=$$binary.cdx.json $$binary; \
 	done; \
 	tools/release/chart $(VERSION) dist
 	$(BIN)/helm template grapevine dist/grapevine-$(VERSION).tgz --namespace=kube-system --set=keySecret=grapevine --skip-tests >dist/kubernetes.yaml

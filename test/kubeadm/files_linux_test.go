@@ -28,6 +28,8 @@ func (r release) testFiles(t *testing.T, repository string) {
 		dpkg-deb --fsys-tarfile grapevine_$VERSION_$ARCH.deb | tar -xO ./usr/share/doc/grapevine/copyright | cmp - LICENSES.txt
 		tar -xOf grapevine-$VERSION-linux-$ARCH-image.tar layer.tar | tar -xO LICENSES.txt | cmp - LICENSES.txt
 		dpkg-deb --fsys-tarfile grapevine_$VERSION_$ARCH.deb | tar -xO ./usr/share/man/man1/grapevine.1.gz | gunzip | grep "Grapevine $VERSION"
+		for client in darwin-amd64 darwin-arm64 windows-amd64.exe windows-arm64.exe; do grep " grapevine-$VERSION-$client$" SHA256SUMS; done
+		grep -m1 "^======== github.com/inconshreveable/mousetrap@" LICENSES.txt
 		sha256sum --check --quiet --strict SHA256SUMS`
 	check := exec.CommandContext(t.Context(), "/bin/sh", "-exc", strings.NewReplacer("$VERSION", r.version, "$ARCH", runtime.GOARCH).Replace(files))
 	check.Dir = r.dir
