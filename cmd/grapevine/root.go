@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 
 	"github.com/prometheus/common/version"
@@ -33,9 +34,13 @@ the whole cluster on any of them.
 		SilenceUsage:      true,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error { return readEnvironment(cmd.Flags()) },
 	}
+	nodeTitle := "Run on this node:"
+	if isPlugin() || runtime.GOOS != "linux" {
+		nodeTitle = "Run a test:" // the help hides the other commands of this group
+	}
 	root.AddGroup(
 		&cobra.Group{ID: groupCluster, Title: "Ask an agent about the cluster:"},
-		&cobra.Group{ID: groupNode, Title: "Run on this node:"},
+		&cobra.Group{ID: groupNode, Title: nodeTitle},
 		&cobra.Group{ID: groupSetup, Title: "Other commands:"},
 	)
 	root.SetHelpCommand(helpCommand())
