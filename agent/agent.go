@@ -194,6 +194,7 @@ func (a *Agent) createParts() {
 	a.renderer = exposition.New(a.local)
 
 	a.watch = diagnosis.NewWatch(diagnosis.New(collectors.Faults()), a.currentView, cmp.Or(a.cfg.ClusterName, a.cfg.Mesh.Cluster), a.cfg.Version)
+	a.watch.MeshID = a.mesh.ID
 	a.watch.DisabledChecks = a.schedule.DisabledChecks
 	a.silences = silence.New(silence.Config{
 		File: filepath.Join(a.cfg.StoragePath, "silences.json"), View: a.mesh.View, FactChanges: a.mesh.ResultChanges, Logger: a.cfg.Logger,

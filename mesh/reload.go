@@ -2,6 +2,8 @@ package mesh
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -37,6 +39,13 @@ func (m *Mesh) Reload() error {
 	}
 	_ = level.Info(m.cfg.Logger).Log("msg", "changed keys or certificates are in use")
 	return nil
+}
+
+// ID tells this mesh from those with other keys. It changes with the first key. Meshes without a key file are not
+// told apart.
+func (m *Mesh) ID() string {
+	sum := sha256.Sum256(append([]byte("mesh id "), m.credentials.EchoKeys()[0]...))
+	return hex.EncodeToString(sum[:8])
 }
 
 // EchoKeys returns the keys that echo packets are signed with.

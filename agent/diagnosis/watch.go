@@ -21,6 +21,8 @@ const maxStatusAge = 900 * time.Millisecond
 type Watch struct {
 	// Silences returns the silences that are in effect; may be nil.
 	Silences func() []Silence
+	// MeshID returns what tells this mesh from others; may be nil.
+	MeshID func() string
 	// DisabledChecks returns the checks that do not run on this node; may be nil.
 	DisabledChecks func() []string
 	// RestoreBegan corrects when problems began: agents forget that when they restart; may be nil.
@@ -67,6 +69,9 @@ func (w *Watch) Status() Status {
 		w.latest.Cluster = w.cluster
 		w.latest.Version = w.version
 		w.latest.Silences = silences
+		if w.MeshID != nil {
+			w.latest.MeshID = w.MeshID()
+		}
 		if w.DisabledChecks != nil {
 			w.latest.Off = w.DisabledChecks()
 		}

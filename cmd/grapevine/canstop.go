@@ -68,7 +68,11 @@ func (o *canStopOptions) setNodes(cmd *cobra.Command, args []string) error {
 
 func (o *canStopOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, error) {
 	if len(o.nodes) == 0 && !o.asksOwnAgent() {
-		return 0, errors.New("name the nodes that are to go down: with this --url, the agent of another node may answer")
+		way := "this --url"
+		if o.usesKubeconfig() {
+			way = "a kubeconfig"
+		}
+		return 0, fmt.Errorf("name the nodes that are to go down: with %s, the agent of another node may answer", way)
 	}
 	answer, err := o.awaitYes(ctx, stderr)
 	if err != nil {
@@ -93,7 +97,7 @@ func (o *canStopOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 }
 
 func (o *canStopOptions) asksOwnAgent() bool {
-	return len(o.urls) == 1 && hostaddr.IsLoopback(o.urls[0].Host)
+	return !o.usesKubeconfig() && len(o.urls) == 1 && hostaddr.IsLoopback(o.urls[0].Host)
 }
 
 // awaitYes asks until the answer is yes or the time is over. stderr gets a line for each new reason to wait.

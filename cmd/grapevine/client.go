@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/screen"
@@ -24,15 +25,19 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/network/probe"
+	"github.com/grapevine-mesh/grapevine/internal/reach"
 )
 
 // client sends requests to the first of several agents that answers.
 type client struct {
 	urls    []*url.URL    // the one that has answered last comes first
+	hasURL  bool          // whether urls are not the default
 	timeout time.Duration // for each agent; 0: requestTimeout
 	http    *http.Client
 	output  outputOptions
 	kube    kubeOptions
+	flags   *pflag.FlagSet
+	found   *reach.Agent // with the kubeconfig; nil until one has answered
 
 	readsRefusals bool // JSON with the status 503 is an answer, too
 }
@@ -43,8 +48,10 @@ const requestTimeout = 1800 * time.Millisecond
 // maxResponse is more than the status of the largest clusters, in bytes.
 const maxResponse = 64 << 20
 
+// addFlags needs a command that has its RunE.
 func (c *client) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
+	c.flags = flags
 	usage := "URL of an agent, or just its node: node-2. Each agent answers for the whole cluster. Several, repeated or with commas, are tried in turn."
 	parsedFlag(flags, "url", "http://127.0.0.1:9797", usage, func(list string) error {
 		if !flags.Changed("url") {
@@ -52,13 +59,22 @@ func (c *client) addFlags(cmd *cobra.Command) {
 		}
 		urls, err := parseAgentURLs(list)
 		c.urls = append(c.urls, urls...)
+		c.hasURL = true
 		return err
 	})
+	c.hasURL = false // the default has been parsed
 	httpClientFlag(flags, &c.http, "http.config.file", "`FILE` with credentials and TLS for --url, in the format of Prometheus' HTTP client configuration.")
 	bindVariable(flags, "url", "GRAPEVINE_URL")
 	bindVariable(flags, "http.config.file", "GRAPEVINE_HTTP_CONFIG_FILE")
 	completeFlag(cmd, "url", c.completeURL)
 	c.kube.addFlags(cmd)
+	cmd.PreRunE = c.checkFlags
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		// After the answer, whose first line monitoring plugins read, also if stderr goes to the same pipe.
+		defer c.printWay(cmd.ErrOrStderr())
+		return run(cmd, args)
+	}
 }
 
 // reportNoAnswer prints a noAnswerError and returns the exit code for unknown. It returns other errors. That an
@@ -98,10 +114,13 @@ func (c *client) get(ctx context.Context, path string, v any) error {
 // ask sends a request to one agent after the other, until read accepts a response. Otherwise the error is a
 // noAnswerError with the reason for each agent.
 func (c *client) ask(ctx context.Context, method, path string, read func(body []byte) error) error {
+	if c.usesKubeconfig() {
+		return c.askCluster(ctx, method, path, read)
+	}
 	var reasons []string
 	var err error
 	for i, agent := range c.urls {
-		err = c.request(ctx, agent, method, path, read)
+		err = c.request(ctx, c.atURL(agent), method, path, read)
 		if err == nil {
 			c.urls = slices.Concat(c.urls[i:], c.urls[:i])
 			return nil
@@ -130,22 +149,45 @@ func decodeResponse(data []byte, v any) error {
 	return nil
 }
 
+// endpoint is how one agent is asked.
+type endpoint struct {
+	url      *url.URL
+	name     string // for messages
+	http     *http.Client
+	isRemote bool // found with the kubeconfig
+}
+
+func (c *client) atURL(agent *url.URL) endpoint {
+	return endpoint{url: agent, name: agent.Redacted(), http: c.http}
+}
+
+// lastAgent returns the agent that has answered last.
+func (c *client) lastAgent() endpoint {
+	if c.found == nil {
+		return c.atURL(c.urls[0])
+	}
+	return endpoint{url: c.found.URL, name: c.found.Node, http: c.found.Client, isRemote: true}
+}
+
 // request asks one agent, and gives the body to read if the status is 200.
-func (c *client) request(ctx context.Context, agent *url.URL, method, path string, read func(body []byte) error) error {
+func (c *client) request(ctx context.Context, agent endpoint, method, path string, read func(body []byte) error) error {
 	timeout := cmp.Or(c.timeout, requestTimeout)
+	if agent.isRemote {
+		timeout += remoteDelay
+	}
 	unreachable := func(err error) error {
-		return fmt.Errorf("%w at %s: %s", errUnreachable, agent.Redacted(), probe.Cause(err, timeout))
+		return fmt.Errorf("%w at %s: %s", errUnreachable, agent.name, probe.Cause(err, timeout))
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if timeout > requestTimeout {
+	if timeout > requestTimeout && !agent.isRemote {
 		ctx = withConnectTimeout(ctx)
 	}
-	request, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(agent.String(), "/")+path, nil)
+	request, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(agent.url.String(), "/")+path, nil)
 	if err != nil {
 		return err
 	}
-	response, err := c.http.Do(request)
+	response, err := agent.http.Do(request)
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 		return unreachable(errTooManyConnections)
 	}
@@ -155,7 +197,7 @@ func (c *client) request(ctx context.Context, agent *url.URL, method, path strin
 	defer response.Body.Close()
 	body, err := io.ReadAll(limited.NewReader(response.Body, maxResponse))
 	if errors.As(err, new(limited.SizeError)) {
-		return fmt.Errorf("the answer of %s is %w", agent.Redacted(), err)
+		return fmt.Errorf("the answer of %s is %w", agent.name, err)
 	}
 	if err != nil {
 		return unreachable(err)
@@ -163,14 +205,14 @@ func (c *client) request(ctx context.Context, agent *url.URL, method, path strin
 	isRefusal := response.StatusCode == http.StatusServiceUnavailable && response.Header.Get("Content-Type") == "application/json"
 	switch {
 	case isRefusal && c.readsRefusals:
-	case agent.Scheme == "http" && strings.Contains(string(body), "HTTP request to an HTTPS server"):
-		return fmt.Errorf("the agent at %s expects TLS: give --url=https://%s, and --http.config.file with its authority and your password, in the form of Prometheus' HTTP client configuration", agent.Redacted(), agent.Host)
+	case agent.url.Scheme == "http" && strings.Contains(string(body), "HTTP request to an HTTPS server"):
+		return fmt.Errorf("the agent at %s expects TLS: give --url=https://%s, and --http.config.file with its authority and your password, in the form of Prometheus' HTTP client configuration", agent.name, agent.url.Host)
 	case response.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("the agent at %s expects a password: give --http.config.file with it, in the form of Prometheus' HTTP client configuration", agent.Redacted())
+		return fmt.Errorf("the agent at %s expects a password: give --http.config.file with it, in the form of Prometheus' HTTP client configuration", agent.name)
 	case isUnknownCommand(path, response.StatusCode, body):
-		return fmt.Errorf("the agent at %s %w", agent.Redacted(), errUnknownCommand)
+		return fmt.Errorf("the agent at %s %w", agent.name, errUnknownCommand)
 	case response.StatusCode != http.StatusOK:
-		return fmt.Errorf("the agent at %s answers %s: %s", agent.Redacted(), response.Status, text.Clip(string(body), 300))
+		return fmt.Errorf("the agent at %s answers %s: %s", agent.name, response.Status, text.Clip(string(body), 300))
 	}
 	if err := read(body); err != nil {
 		return unreachable(fmt.Errorf("this is not a grapevine agent: %w", err))

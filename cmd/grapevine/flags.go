@@ -164,7 +164,10 @@ func httpClientFlag(flags *pflag.FlagSet, target **http.Client, name, usage stri
 }
 
 // newHTTPClient returns a client without credentials if file is "".
-func newHTTPClient(file string) (*http.Client, error) {
+func newHTTPClient(file string) (*http.Client, error) { return newDialingClient(file, nil) }
+
+// newDialingClient returns a client that connects with dial, unless that is nil.
+func newDialingClient(file string, dial config.DialContextFunc) (*http.Client, error) {
 	settings := &config.HTTPClientConfig{EnableHTTP2: true}
 	if file != "" {
 		content, err := plaintext.ReadPrometheusConfig(file)
@@ -179,5 +182,5 @@ func newHTTPClient(file string) (*http.Client, error) {
 	}
 	settings.FollowRedirects = false // most would turn a POST into a GET without its body
 	userAgent := config.WithUserAgent(version.ComponentUserAgent("grapevine"))
-	return config.NewClientFromConfig(*settings, "grapevine", userAgent)
+	return config.NewClientFromConfig(*settings, "grapevine", userAgent, config.WithDialContextFunc(dial))
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/prometheus/common/version"
 	"github.com/spf13/cobra"
@@ -30,11 +32,21 @@ func (o *kubeOptions) addFlags(cmd *cobra.Command) {
 	flags.StringVar(&o.file, "kubeconfig", "", "Find an agent through the API server in this kubeconfig `FILE`.")
 	flags.StringVar(&o.context, "context", "", "Find an agent through the API server of the context with this `NAME`, in $KUBECONFIG or ~/.kube/config.")
 	flags.StringVarP(&o.namespace, "namespace", "n", "", namespaceUsage)
+	completeFlag(cmd, "context", o.completeContexts)
 }
 
-// isUsed reports whether agents are found with the kubeconfig.
-func (o *kubeOptions) isUsed() bool {
-	return o.forApplication || o.file != "" || o.context != "" || o.namespace != ""
+// completeContexts offers the contexts of the kubeconfig.
+func (o *kubeOptions) completeContexts(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	kubeconfig, _ := o.loader().RawConfig() // without one there are none
+	return slices.Sorted(maps.Keys(kubeconfig.Contexts)), cobra.ShellCompDirectiveNoFileComp
+}
+
+// agentNamespace returns "" if the flags do not say where the agents are.
+func (o *kubeOptions) agentNamespace() string {
+	if o.forApplication {
+		return ""
+	}
+	return o.namespace
 }
 
 func (o *kubeOptions) loader() clientcmd.ClientConfig {
@@ -48,10 +60,15 @@ func (o *kubeOptions) loader() clientcmd.ClientConfig {
 
 // restConfig returns how to reach the API server, and the namespace of the flag or else of the context.
 func (o *kubeOptions) restConfig() (config *rest.Config, namespace string, err error) {
-	loader := o.loader()
+	return readRESTConfig(o.loader())
+}
+
+var errNoKubeconfig = errors.New("no kubeconfig names a cluster: give --kubeconfig or --context, set $KUBECONFIG, or ask a node with --url")
+
+func readRESTConfig(loader clientcmd.ClientConfig) (config *rest.Config, namespace string, err error) {
 	config, err = loader.ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
-		return nil, "", errors.New("no kubeconfig names a cluster: give --kubeconfig or --context, or set $KUBECONFIG")
+		return nil, "", errNoKubeconfig
 	}
 	if err == nil {
 		namespace, _, err = loader.Namespace()

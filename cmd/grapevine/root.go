@@ -47,6 +47,7 @@ the whole cluster on any of them.
 	root.SetCompletionCommandGroupID(groupSetup)
 	root.AddCommand(
 		statusCommand(),
+		openCommand(),
 		canStopCommand(),
 		historyCommand(),
 		reportCommand(),

@@ -39,8 +39,8 @@ the whole cluster. The status still shows the problem. Without WHAT, list the
 silences.
 
 WHAT is the name of a fault, as in "More: grapevine runbook NAME" of the status,
-the name of a check, the ID of a cause, or "all" together with --node. Only the
-agent of this node accepts a change.`,
+the name of a check, the ID of a cause, or "all" together with --node. A change
+is only accepted on a node, or from a user who may port-forward to an agent.`,
 		Example: `  grapevine silence full-disk --for=2h --reason="cleaning up"
   grapevine silence all --node=node-7 --for=1d --reason="new disks"
   grapevine silence full-disk --end`,
@@ -108,7 +108,7 @@ func (o *silenceOptions) run(ctx context.Context, stdout, stderr io.Writer) (int
 // checkAgentKnowsSilences fails if the agent that has answered is of version 0.3.0 or older. Its status has no silences,
 // even if the cluster has some. Newer agents know the path, and only refuse the method.
 func (o *silenceOptions) checkAgentKnowsSilences(ctx context.Context) error {
-	err := o.client.request(ctx, o.urls[0], http.MethodGet, web.SilencePath, func([]byte) error { return nil })
+	err := o.client.request(ctx, o.lastAgent(), http.MethodGet, web.SilencePath, func([]byte) error { return nil })
 	if errors.Is(err, errUnknownCommand) {
 		return noAnswerError{err}
 	}

@@ -31,6 +31,9 @@ type statusOptions struct {
 	node  string // "" for all
 	watch bool
 	wait  time.Duration // 0: do not wait
+
+	allContexts bool
+	allTimeout  time.Duration
 }
 
 func statusCommand() *cobra.Command {
@@ -55,6 +58,8 @@ Exits 0 ok, 1 warning, 2 critical, 3 unknown.`,
 	cmd.Flags().StringVar(&o.node, "node", "", "The same as NODE.")
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "Show it again every two seconds, until interrupted.")
 	valueFlag(cmd.Flags(), &o.wait, parseDuration, "wait", "", "Wait until the status is OK, at most for a time such as 5m. Then the exit code is 0.")
+	cmd.Flags().BoolVar(&o.allContexts, "all-contexts", false, "Show one row for each cluster of the kubeconfig, the worst first.")
+	valueFlag(cmd.Flags(), &o.allTimeout, parseDuration, "timeout", connectTimeout.String(), "How long --all-contexts waits for all clusters together.")
 	completeFlag(cmd, "node", o.completeNodes)
 	return cmd
 }
@@ -62,6 +67,10 @@ Exits 0 ok, 1 warning, 2 critical, 3 unknown.`,
 func (o *statusOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, error) {
 	isRepeated := o.watch || o.wait > 0
 	switch {
+	case o.allContexts:
+		return o.showClusters(ctx, stdout)
+	case o.flags.Changed("timeout"):
+		return 0, errors.New("--timeout goes with --all-contexts")
 	case o.watch && o.wait > 0:
 		return 0, errors.New("--watch shows the status until it is interrupted, and --wait until it is OK: give one of them")
 	case isRepeated && o.file != "":
@@ -83,7 +92,11 @@ func (o *statusOptions) repeat(ctx context.Context, stdout, stderr io.Writer) (i
 	const clearScreen = "\x1b[H\x1b[2J"
 	for {
 		status, err := o.read(ctx)
-		title := fmt.Sprintf("At %s UTC, every 2 s until Ctrl-C\n\n", time.Now().UTC().Format(time.TimeOnly))
+		title := fmt.Sprintf("At %s UTC, every 2 s until Ctrl-C\n", time.Now().UTC().Format(time.TimeOnly))
+		if o.found != nil {
+			title += screenOf(stdout).Wrap("Grapevine "+o.found.String(), "") + "\n"
+		}
+		title += "\n"
 		to := o.output.screen(stdout)
 		to.Height = max(0, to.Height-strings.Count(title, "\n"))
 		var text strings.Builder // the new status replaces the old one at once
@@ -112,12 +125,9 @@ func (o *statusOptions) awaitHealth(ctx context.Context, stdout, stderr io.Write
 		if isHealthy {
 			return o.print(ctx, stdout, stderr, o.output.screen(stdout), status, nil)
 		}
-		reason := status.Headline()
-		switch {
-		case err != nil:
+		reason := firstCause(&status)
+		if err != nil {
 			reason = err.Error()
-		case len(status.Causes) > 0:
-			reason = status.Causes[0].Text
 		}
 		if reason != lastReason {
 			_, _ = fmt.Fprintf(stderr, "grapevine: waiting: %s\n", text.Clip(reason, maxText))
@@ -127,6 +137,14 @@ func (o *statusOptions) awaitHealth(ctx context.Context, stdout, stderr io.Write
 			return o.print(ctx, stdout, stderr, o.output.screen(stdout), status, err)
 		}
 	}
+}
+
+// firstCause returns what is wrong in one line.
+func firstCause(status *diagnosis.Status) string {
+	if len(status.Causes) > 0 {
+		return status.Causes[0].Text
+	}
+	return status.Headline()
 }
 
 // read returns the status of the cluster, or of one node. The error is a noAnswerError if the agent does not

@@ -26,7 +26,7 @@ var layers = [][]string{
 	{"internal/view"},
 	{"internal/node"},
 	{"internal/network"},
-	{"internal/kube", "internal/containers"},
+	{"internal/kube", "internal/containers", "internal/reach"},
 	{"collectors/check"},
 	{"collectors/*", "smoke", "mesh"},
 	{"collectors"},
