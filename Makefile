@@ -46,9 +46,9 @@ build: ## Build bin/grapevine, one static binary
 deploy_program := VERSION=$(VERSION) MAKE=$(MAKE) exec $(BIN)/deploy
 
 .PHONY: deploy undeploy
-deploy: build-deploy ## Build the image, bring it to the nodes, and install or upgrade the chart (REGISTRY=host/path SSH='ssh -l user' VALUES=my.yaml)
+deploy: build-deploy ## Build the image, bring it to the nodes, and install or upgrade the chart (REGISTRY=host/path SSH='ssh -l user' VALUES=my.yaml DRY_RUN=1 YES=1)
 	@$(deploy_program)
-undeploy: build-deploy ## Remove what make deploy has installed
+undeploy: build-deploy ## Remove what make deploy has installed (DRY_RUN=1 YES=1)
 	@$(deploy_program) --undo
 
 .PHONY: build-deploy build-helm build-amd64 build-arm64

@@ -58,7 +58,7 @@ func undeploy(ctx context.Context, r *release, s settings) error {
 		return err
 	}
 	if latest == nil {
-		fmt.Printf("Grapevine is not installed in the namespace %s.\n", r.namespace)
+		r.printNotInstalled()
 		return nil
 	}
 	installed, err := r.installedValues(ctx)
@@ -84,4 +84,8 @@ func undeploy(ctx context.Context, r *release, s settings) error {
 	}
 	fmt.Println("Grapevine is removed. Its history stays on the nodes, in /var/lib/grapevine.")
 	return nil
+}
+
+func (r *release) printNotInstalled() {
+	fmt.Printf("Grapevine is not installed in the namespace %s.\n", r.namespace)
 }

@@ -10,6 +10,8 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
+
+	"golang.org/x/term"
 )
 
 func main() {
@@ -32,9 +34,9 @@ func run(ctx context.Context, args []string) error {
 	}
 	switch strings.Join(args, " ") {
 	case "":
-		return changeCluster(ctx, s, deploy)
+		return changeCluster(ctx, s, operation{plan: planDeploy, apply: deploy})
 	case "--undo":
-		return changeCluster(ctx, s, undeploy)
+		return changeCluster(ctx, s, operation{plan: planUndeploy, apply: undeploy})
 	case "--push-release":
 		return pushRelease(ctx, s)
 	case "--pull-release":
@@ -43,12 +45,24 @@ func run(ctx context.Context, args []string) error {
 	return errors.New("run make deploy or make undeploy: docs/install.md lists their variables")
 }
 
-func changeCluster(ctx context.Context, s settings, change func(context.Context, *release, settings) error) error {
+// operation is a change of the cluster.
+type operation struct {
+	plan  func(context.Context, *release, settings) (*plan, error) // nil if there is nothing to remove
+	apply func(context.Context, *release, settings) error
+}
+
+func changeCluster(ctx context.Context, s settings, op operation) error {
 	c, err := openCluster(s.context)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("This changes the cluster %s at %s.\n", c.context, c.config.Host)
+	asks := !s.yes && term.IsTerminal(int(os.Stdin.Fd()))
+	needsPlan := asks || s.dryRun
+	if needsPlan {
+		fmt.Printf("Reading the cluster %s\n", c.context)
+	} else {
+		fmt.Printf("This changes the cluster %s at %s.\n", c.context, c.config.Host)
+	}
 	r, err := findRelease(ctx, c, s.namespace)
 	if err != nil {
 		return err
@@ -56,5 +70,24 @@ func changeCluster(ctx context.Context, s settings, change func(context.Context,
 	if err := buildHelm(ctx); err != nil {
 		return err
 	}
-	return change(ctx, r, s)
+	if !needsPlan {
+		return op.apply(ctx, r, s)
+	}
+
+	p, err := op.plan(ctx, r, s)
+	if err != nil {
+		return err
+	}
+	if p == nil {
+		r.printNotInstalled()
+		return nil
+	}
+	if s.dryRun {
+		fmt.Printf("%sThis was a dry run: nothing was changed.\n", p)
+		return nil
+	}
+	if err := confirm(ctx, p); err != nil {
+		return err
+	}
+	return op.apply(ctx, r, s)
 }

@@ -23,7 +23,7 @@ const (
 type release struct {
 	cluster         *cluster
 	name, namespace string
-	valueFlags      []string // for helm upgrade; set by prepare
+	valueFlags      []string // for helm upgrade; set by chooseValues
 }
 
 // findRelease looks in all namespaces, because the agents of a second installation would find their ports in use.
@@ -65,24 +65,30 @@ func (r *release) appsPath(resource string) string {
 
 func (r *release) selector() string { return agentLabel + ",app.kubernetes.io/instance=" + r.name }
 
-// prepare cleans up after an interrupted run, and chooses the values: smoke tests are on unless the user has decided.
+// prepare cleans up after an interrupted run, and chooses the values.
 func (r *release) prepare(ctx context.Context, s settings) error {
 	if err := r.cleanUpInterrupted(ctx); err != nil {
 		return err
 	}
-	installed, err := r.installedValues(ctx)
-	if err != nil {
+	hasSmoke, err := r.chooseValues(ctx, s)
+	if err != nil || !hasSmoke {
 		return err
 	}
-	hasSmoke := *cmp.Or(s.values.Checks.Smoke.Enabled, installed.Checks.Smoke.Enabled, new(true))
+	return r.awaitSmokeNamespace(ctx)
+}
+
+// chooseValues sets valueFlags. Smoke tests are on unless the user has decided.
+func (r *release) chooseValues(ctx context.Context, s settings) (hasSmoke bool, err error) {
+	installed, err := r.installedValues(ctx)
+	if err != nil {
+		return false, err
+	}
+	hasSmoke = *cmp.Or(s.values.Checks.Smoke.Enabled, installed.Checks.Smoke.Enabled, new(true))
 	r.valueFlags = []string{"--set=checks.smoke.enabled=" + strconv.FormatBool(hasSmoke)}
 	if s.valuesFile != "" {
 		r.valueFlags = append(r.valueFlags, "--values="+s.valuesFile)
 	}
-	if !hasSmoke {
-		return nil
-	}
-	return r.awaitSmokeNamespace(ctx)
+	return hasSmoke, nil
 }
 
 // latestRevision returns the Secret in which Helm has recorded its last operation, or nil.
@@ -107,23 +113,26 @@ func (r *release) cleanUpInterrupted(ctx context.Context) error {
 	tooLate := fmt.Errorf("another operation of Helm is in progress: see helm history %s -n %s", r.name, r.namespace)
 	return poll(ctx, 2*helmTimeout, tooLate, func(ctx context.Context) (bool, error) {
 		latest, err := r.latestRevision(ctx)
-		if err != nil || latest == nil {
+		switch {
+		case err != nil, latest == nil, !isUnfinished(latest):
 			return true, err
-		}
-		switch latest.Labels["status"] {
-		case "uninstalling":
+		case latest.Labels["status"] == uninstalling:
 			_, err := r.helm(ctx, "uninstall", r.name)
 			return true, err
-		case "pending-install", "pending-upgrade", "pending-rollback":
-			if time.Since(lastChange(latest)) < helmTimeout {
-				progress.show("Waiting up to 5 minutes for an unfinished operation of Helm")
-				return false, nil
-			}
-			progress.show("Discarding an interrupted operation of Helm")
-			return true, r.cluster.remove(ctx, r.corePath("secrets/"+latest.Name))
+		case time.Since(lastChange(latest)) < helmTimeout:
+			progress.show("Waiting up to 5 minutes for an unfinished operation of Helm")
+			return false, nil
 		}
-		return true, nil
+		progress.show("Discarding an interrupted operation of Helm")
+		return true, r.cluster.remove(ctx, r.corePath("secrets/"+latest.Name))
 	})
+}
+
+// uninstalling is a status of a revision.
+const uninstalling = "uninstalling"
+
+func isUnfinished(revision *corev1.Secret) bool {
+	return slices.Contains([]string{uninstalling, "pending-install", "pending-upgrade", "pending-rollback"}, revision.Labels["status"])
 }
 
 func lastChange(revision *corev1.Secret) time.Time {
@@ -133,25 +142,34 @@ func lastChange(revision *corev1.Secret) time.Time {
 	return revision.CreationTimestamp.Time
 }
 
+const withoutSmoke = "or set checks.smoke.enabled to false in VALUES=FILE"
+
 // awaitSmokeNamespace returns when the chart can use the namespace of smoke tests, which make undeploy may just have
 // deleted.
 func (r *release) awaitSmokeNamespace(ctx context.Context) error {
-	const withoutSmoke = "or set checks.smoke.enabled to false in VALUES=FILE"
 	var progress progressLine
 	tooLate := fmt.Errorf("the namespace %s is still being deleted: see kubectl describe namespace %[1]s, %s", smokeNamespace, withoutSmoke)
 	return poll(ctx, patience, tooLate, func(ctx context.Context) (bool, error) {
-		namespace, err := get[corev1.Namespace](ctx, r.cluster, "/api/v1/namespaces/"+smokeNamespace, "")
-		switch {
-		case apierrors.IsNotFound(err):
-			return true, nil
-		case err != nil:
-			return false, err
-		case namespace.DeletionTimestamp != nil:
+		isUsable, err := r.isSmokeNamespaceUsable(ctx)
+		if err == nil && !isUsable {
 			progress.show("Waiting until the namespace " + smokeNamespace + " is deleted")
-			return false, nil
-		case namespace.Annotations[releaseAnnotation] != r.name:
-			return false, fmt.Errorf("the namespace %s does not belong to the chart: delete it, %s", smokeNamespace, withoutSmoke)
 		}
-		return true, nil
+		return isUsable, err
 	})
+}
+
+// isSmokeNamespaceUsable returns false without an error while the namespace is being deleted.
+func (r *release) isSmokeNamespaceUsable(ctx context.Context) (bool, error) {
+	namespace, err := get[corev1.Namespace](ctx, r.cluster, "/api/v1/namespaces/"+smokeNamespace, "")
+	switch {
+	case apierrors.IsNotFound(err):
+		return true, nil
+	case err != nil:
+		return false, err
+	case namespace.DeletionTimestamp != nil:
+		return false, nil
+	case namespace.Annotations[releaseAnnotation] != r.name:
+		return false, fmt.Errorf("the namespace %s does not belong to the chart: delete it, %s", smokeNamespace, withoutSmoke)
+	}
+	return true, nil
 }

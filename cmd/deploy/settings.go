@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -18,6 +19,8 @@ type settings struct {
 	ssh           string    // a shell command, to which host and remote command are added
 	architectures []string  // in addition to those of the nodes
 	registry      *registry // nil if the image is loaded on the nodes
+	dryRun        bool      // only print the plan
+	yes           bool      // do not ask on a terminal
 }
 
 func readSettings() (settings, error) {
@@ -35,6 +38,12 @@ func readSettings() (settings, error) {
 		}
 	}
 	var err error
+	if s.dryRun, err = readSwitch("DRY_RUN"); err != nil {
+		return s, err
+	}
+	if s.yes, err = readSwitch("YES"); err != nil {
+		return s, err
+	}
 	if s.values, err = readValues(s.valuesFile); err != nil {
 		return s, err
 	}
@@ -42,4 +51,14 @@ func readSettings() (settings, error) {
 		s.registry, err = parseRegistry(address)
 	}
 	return s, err
+}
+
+// readSwitch refuses what it does not understand, so that a mistyped dry run changes nothing.
+func readSwitch(variable string) (bool, error) {
+	value := cmp.Or(os.Getenv(variable), "0")
+	isOn, err := strconv.ParseBool(value)
+	if err != nil {
+		return false, fmt.Errorf("%s=%s: write %[1]s=1, or leave it out", variable, value)
+	}
+	return isOn, nil
 }

@@ -46,7 +46,7 @@ func (w *workstation) write(t *testing.T, name, content string) (path string) {
 }
 
 func (w *workstation) try(t *testing.T, dir, command string) (string, error) {
-	const unset = "unset MAKEFLAGS MAKELEVEL VERSION REGISTRY CONTEXT NAMESPACE VALUES ARCHS\n"
+	const unset = "unset MAKEFLAGS MAKELEVEL VERSION REGISTRY CONTEXT NAMESPACE VALUES ARCHS DRY_RUN YES\n"
 	return w.Site.Gateway.Run(t.Context(), "/usr/bin/env", "--chdir="+dir,
 		"KUBECONFIG="+w.Nodes[0].Root()+"/etc/kubernetes/admin.conf", "SSH=ssh -F "+w.home+"/ssh_config",
 		"DOCKER_CONFIG="+w.home, "GIT_CONFIG_GLOBAL="+w.home+"/gitconfig", "GOPROXY=off", "NO_PROXY=*",
