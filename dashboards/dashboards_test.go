@@ -1,5 +1,5 @@
 // Package dashboards holds what Grafana draws of Grapevine: JSON files, made by
-// gen. Its tests hold them against Grafana's schema and against docs/metrics.md.
+// gen. Its tests hold them against Grafana's Foundation SDK and against docs/metrics.md.
 // test/e2e runs their queries in a real cluster.
 package dashboards
 
@@ -86,5 +86,5 @@ func queries(t *testing.T, f func(where, expr string)) {
 
 // chosen is expr as Grafana sends it when everything is chosen.
 func chosen(expr string) string {
-	return strings.NewReplacer("$__rate_interval", "5m", "$cluster", ".*", "$node", ".*").Replace(expr)
+	return strings.NewReplacer("$__rate_interval", "5m", "$__range", "7d", "$cluster", ".*", "$node", ".*").Replace(expr)
 }

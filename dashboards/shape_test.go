@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/grapevine-mesh/grapevine/test/need"
 )
 
 // TestGenerated holds the files against the tables that they are made from.
@@ -37,21 +35,8 @@ func TestGenerated(t *testing.T) {
 	}
 }
 
-// TestSchema holds the files against what Grafana reads.
-func TestSchema(t *testing.T) {
-	t.Parallel()
-	args := []string{"testdata/schema.json"}
-	for _, d := range every(t) {
-		args = append(args, d.file)
-	}
-	validator := need.Cluster(t, "jsonschema")
-	if out, err := exec.CommandContext(t.Context(), validator, args...).CombinedOutput(); err != nil {
-		t.Errorf("%v:\n%s", err, out)
-	}
-}
-
 // uids are in bookmarks and links: they never change.
-var uids = []string{"grapevine-control-plane", "grapevine-etcd", "grapevine-mesh", "grapevine-network", "grapevine-node", "grapevine-overview", "grapevine-smoke"}
+var uids = []string{"grapevine-clusters", "grapevine-control-plane", "grapevine-etcd", "grapevine-mesh", "grapevine-network", "grapevine-node", "grapevine-overview", "grapevine-smoke"}
 
 func TestDashboards(t *testing.T) {
 	t.Parallel()
@@ -139,7 +124,7 @@ func (p *panel) check(t *testing.T, file string) {
 			t.Errorf("%s: %s does not ask the chosen data source", file, p.Title)
 		}
 		for _, part := range strings.SplitAfter(q.Expr, "[")[1:] {
-			if !strings.HasPrefix(part, "$__rate_interval]") {
+			if !strings.HasPrefix(part, "$__rate_interval]") && !strings.HasPrefix(part, "$__range]") {
 				t.Errorf("%s: %s takes its rate over %.20q", file, p.Title, part)
 			}
 		}

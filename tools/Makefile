@@ -2,7 +2,7 @@
 # paths begin there. A rule's go.sum changes with the pinned version, so only an upgrade builds a program again.
 
 kube         := kube-apiserver kube-controller-manager kube-proxy kube-scheduler kubeadm kubectl kubelet kubemark
-servers      := $(BIN)/etcd $(BIN)/helm $(BIN)/prometheus $(BIN)/promtool $(BIN)/promparse $(BIN)/promexpr $(BIN)/jsonschema $(BIN)/influxd-1.13 $(BIN)/nfpm $(BIN)/alertmanager-irc-relay $(addprefix $(BIN)/,$(kube))
+servers      := $(BIN)/etcd $(BIN)/helm $(BIN)/prometheus $(BIN)/promtool $(BIN)/promparse $(BIN)/promexpr $(BIN)/influxd-1.13 $(BIN)/nfpm $(BIN)/alertmanager-irc-relay $(addprefix $(BIN)/,$(kube))
 linter       := $(BIN)/golangci-lint
 flannel_pkg  := github.com/flannel-io/flannel
 build_server := CGO_ENABLED=0 $(GO) build
@@ -99,10 +99,6 @@ $(BIN)/influxd-1.13: tools/influxdb/go.sum $(shell find tools/influxdb/flux -nam
 $(BIN)/promparse $(BIN)/promexpr: $(BIN)/%: tools/prometheus/%/main.go tools/prometheus/go.sum
 	cd tools/prometheus && $(build_server) -ldflags '-s -w' -o $@.new ./$*
 	@mv $@.new $@
-
-$(BIN)/jsonschema: tools/jsonschema/go.sum
-	cd tools/jsonschema && $(build_server) -ldflags '-s -w' -o $@ github.com/santhosh-tekuri/jsonschema/cmd/jv
-	@touch $@
 
 # Kubernetes' packages cannot tell their version by themselves.
 kube_pkg     := k8s.io/component-base/version

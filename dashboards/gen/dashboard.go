@@ -17,6 +17,7 @@ type dashboard struct {
 	title       string
 	description string
 	nodes       bool // whether nodes can be chosen; else all are shown
+	fleet       bool // it is about all clusters, and looks back for those that have stopped sending
 	rows        []row
 }
 
@@ -29,12 +30,18 @@ type row struct {
 }
 
 func (d dashboard) json(list []dashboard) object {
+	from := "now-1h"
+	annotations := []any{d.changes()}
+	if d.fleet {
+		from = "now-7d"
+		annotations = []any{} // it has no graphs
+	}
 	return object{
 		"uid": "grapevine-" + d.name, "title": "Grapevine / " + d.title, "description": d.description,
 		"tags": []any{"grapevine"}, "editable": false, "graphTooltip": 1, "liveNow": false, "preload": false,
 		"schemaVersion": 39, "version": 1, "weekStart": "", "timezone": "browser", "refresh": "30s", "fiscalYearStartMonth": 0,
-		"time": object{"from": "now-1h", "to": "now"}, "timepicker": object{},
-		"annotations": object{"list": []any{d.changes()}}, "links": d.links(list),
+		"time": object{"from": from, "to": "now"}, "timepicker": object{},
+		"annotations": object{"list": annotations}, "links": d.links(list),
 		"templating": object{"list": d.variables()},
 		"panels":     d.panels(),
 	}
@@ -44,10 +51,21 @@ func (d dashboard) links(list []dashboard) []any {
 	var links []any
 	for _, other := range list {
 		if other.name != d.name {
-			links = append(links, link(other.title, "/d/grapevine-"+other.name, false))
+			links = append(links, d.linkTo(other))
 		}
 	}
 	return append(links, link("Status page", statusPage, true), link("Changes", statusPage+"history?from=${__from:date:iso}&to=${__to:date:iso}#changes", true), link("Runbooks", runbooks, true))
+}
+
+// linkTo passes on neither a chosen cluster nor a short time range to the dashboard of all clusters: both would hide some.
+func (d dashboard) linkTo(other dashboard) object {
+	l := link(other.title, "/d/grapevine-"+other.name, false)
+	l["keepTime"] = !d.fleet && !other.fleet
+	if other.fleet {
+		l["url"] = "/d/grapevine-" + other.name + "?var-datasource=${datasource}"
+		l["includeVars"] = false
+	}
+	return l
 }
 
 // changes marks in all graphs when a node was changed. What was changed is not in the metrics.

@@ -36,7 +36,7 @@ var local = []string{"go_", "process_", "grapevine_build_info"}
 
 // all are the dashboards, in the order in which they link each other.
 func all() []dashboard {
-	return []dashboard{overview(), node(), etcd(), controlPlane(), network(), smoke(), mesh()}
+	return []dashboard{overview(), node(), etcd(), controlPlane(), network(), smoke(), mesh(), clusters()}
 }
 
 func write(dir string) error {

@@ -7,8 +7,8 @@ func mesh() dashboard {
 		description: "Connections between the agents, network partitions, and what agents, gossip and scrapes cost.",
 		rows: []row{
 			{height: 4, panels: []panel{
-				stat("Nodes reporting", "Nodes whose data arrives.", "", withLegend(nodesReporting(), "")).empty(noData).plain(),
-				stat("Nodes silent", "Known nodes whose data does not arrive.", "", withLegend(nodesKnown()+" - "+nodesReporting(), "")).colored(fromOne(bad)).empty(noData).runbook("agent"),
+				stat("Nodes reporting", "Nodes whose data arrives.", "", withLegend(nodesReporting(""), "")).empty(noData).plain(),
+				stat("Nodes silent", "Known nodes whose data does not arrive.", "", withLegend(nodesKnown()+" - "+nodesReporting(""), "")).colored(fromOne(bad)).empty(noData).runbook("agent"),
 				stat("Different views", "Groups of nodes that reach different nodes. 1 is normal.", "",
 					withLegend(count(`count_values by (cluster) ("view", `+now("grapevine_mesh_partition_view_hash", "")+")"), "")).colored(over(2, 3)).empty(noData).runbook("split"),
 				stat("Oldest data", "Age of the oldest data, including nodes that are down.", "s", withLegend(most("", dataAge()), "")).colored(over(30, 120)).empty(noData),

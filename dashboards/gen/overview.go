@@ -13,9 +13,9 @@ func overview() dashboard {
 				stat("Warning", "Warnings: look at them in working hours.", "", withLegend(results(1, ""), "")).colored(fromOne(warn)).empty(noData).wide(3),
 				stat("Unknown", "Results that are unknown, because a check could not run or the node is in maintenance. Unknown does not mean healthy.", "",
 					withLegend(results(3, ""), "")).colored(fromOne(dim)).empty(noData).wide(3),
-				stat("Nodes reporting", "Nodes whose data arrives.", "", withLegend(nodesReporting(), "")).empty(noData).plain().wide(3),
+				stat("Nodes reporting", "Nodes whose data arrives.", "", withLegend(nodesReporting(""), "")).empty(noData).plain().wide(3),
 				stat("Nodes silent", "Nodes whose data does not arrive: they are down, cut off, or their agent does not run. Agents that were stopped do not count.", "",
-					withLegend(nodesKnown()+" - "+nodesReporting(), "")).colored(fromOne(bad)).empty(noData).wide(3).runbook("silent", "agent"),
+					withLegend(nodesKnown()+" - "+nodesReporting(""), "")).colored(fromOne(bad)).empty(noData).wide(3).runbook("silent", "agent"),
 				stat("Nodes partitioned", "Nodes on the other side of a network partition. Their data does not arrive: scrape a node of each side.", "",
 					withLegend(split(), "")).colored(fromOne(bad)).empty(noData).wide(3).runbook("split"),
 			}},
@@ -64,7 +64,7 @@ func causeTimes() string {
 func clusterStatus() string {
 	s := series(statusMetric)
 	return either("max("+s+" == 2)",
-		"("+nodesKnown()+" - "+nodesReporting()+" > 0) * 0 + 1",
+		"("+nodesKnown()+" - "+nodesReporting("")+" > 0) * 0 + 1",
 		"("+split()+" > 0) * 0 + 1",
 		"max("+s+" == 1)", "max("+s+" == 3)", "max("+s+")")
 }

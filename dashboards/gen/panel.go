@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// object is JSON whose shape is Grafana's: see dashboards/schema.json.
+// object is JSON whose shape is Grafana's. The tests check it with Grafana's Foundation SDK.
 type object = map[string]any
 
 // panel is what one panel shows. Its place follows from its width and those

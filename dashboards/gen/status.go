@@ -21,8 +21,8 @@ func results(status int, by string) string {
 
 // nodesReporting is how many nodes' data arrive. An answer for all says so
 // itself; who scrapes every node counts who answers.
-func nodesReporting() string {
-	return "(" + either(sum("", now("grapevine_node_up", "")), count(now("grapevine_node_info", ""))) + ")"
+func nodesReporting(by string) string {
+	return "(" + either(sum(by, now("grapevine_node_up", "")), aggregate("count", by, now("grapevine_node_info", ""))) + ")"
 }
 
 // nodesKnown is how many there should be: those that have not said goodbye.

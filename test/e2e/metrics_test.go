@@ -112,7 +112,7 @@ func readDashboardQueries(t *testing.T) map[string]string {
 	if err != nil || len(files) == 0 {
 		t.Fatal("no dashboards found: ", err)
 	}
-	variables := strings.NewReplacer("$__rate_interval", "70s", "$cluster", ".*", "$node", ".*")
+	variables := strings.NewReplacer("$__rate_interval", "70s", "$__range", "7d", "$cluster", ".*", "$node", ".*")
 	queries := map[string]string{}
 	for _, file := range files {
 		var dashboard struct {
