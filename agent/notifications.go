@@ -11,10 +11,10 @@ import (
 
 // hasReceivers reports whether the agent sends notifications.
 func (c *Config) hasReceivers() bool {
-	return len(c.Webhook.Targets) > 0 || len(c.Alertmanager.URLs) > 0
+	return len(c.Webhook.Targets) > 0 || len(c.Webhook.Monitors) > 0 || len(c.Alertmanager.URLs) > 0
 }
 
-// receivers returns the state of all webhooks and Alertmanagers and of Kubernetes, for the check notifications.
+// receivers returns the state of all webhooks, monitors and Alertmanagers and of Kubernetes, for the check notifications.
 func (a *Agent) receivers() (all []check.Receiver) {
 	for _, d := range slices.Concat(a.webhooks.Deliveries(), a.alerts.Deliveries()) {
 		all = append(all, check.Receiver{Name: d.Receiver, Failure: d.Failure})
@@ -29,10 +29,10 @@ func (a *Agent) receivers() (all []check.Receiver) {
 	return all
 }
 
-// sendTestMessage sends a test message to all webhooks and Alertmanagers.
+// sendTestMessage sends a test message to all webhooks and Alertmanagers, and a heartbeat to all monitors.
 func (a *Agent) sendTestMessage(ctx context.Context) ([]alert.Delivery, error) {
 	if !a.cfg.hasReceivers() {
-		return nil, errors.New("it has no receiver: set --webhook.url or --alertmanager.url, or the value webhooks of the Helm chart")
+		return nil, errors.New("it has no receiver: set --webhook.url, --alertmanager.url or --heartbeat.url, or the value webhooks or heartbeats of the Helm chart")
 	}
 	if !a.sendingTest.TryLock() {
 		return nil, errors.New("it is still sending another test message: try again")

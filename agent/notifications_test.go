@@ -3,12 +3,16 @@ package agent
 import (
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
+	"github.com/grapevine-mesh/grapevine/agent/notify/webhook/monitor"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
 // A receiver that refuses is a warning on all nodes, but no cause. A test message from any node ends the warning.
@@ -55,4 +59,41 @@ func TestRefusingReceiver(t *testing.T) {
 		t.Fatalf("got %+v, %v", deliveries, err)
 	}
 	n1.await(t, "/", "nothing is wrong")
+}
+
+// The command test-message tries the monitors, too. Neither the metrics, the status nor the log have the URL.
+func TestHeartbeatOnRequest(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/api/push/secret-token" || !strings.HasPrefix(r.URL.Query().Get("msg"), "prod-paris: ") {
+			http.Error(w, "nothing at "+r.URL.Path, http.StatusNotFound)
+		}
+	}))
+	t.Cleanup(server.Close)
+	cfg, logs := testConfig(t, "n1")
+	cfg.NoDefaultCollectors = true
+	cfg.ClusterName = "prod-paris"
+	cfg.Webhook.MonitorClient = server.Client()
+	for _, token := range []string{"secret-token", "secret-typo"} {
+		target, err := monitor.ParseTarget(server.URL + "/api/push/" + token)
+		try.Must(t, err)
+		cfg.Webhook.Monitors = append(cfg.Webhook.Monitors, target)
+	}
+	n1 := start(t, cfg, logs)
+	got, err := n1.sendTestMessage(t.Context())
+	try.Must(t, err)
+	name := "monitor " + server.Listener.Addr().String()
+	want := []alert.Delivery{
+		{Receiver: name, Format: "kuma"},
+		{Receiver: name + "#2", Format: "kuma", Failure: "404 Not Found", Answer: "nothing at /api/push/..."},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	n1.await(t, "/metrics", `grapevine_webhook_last_success_timestamp_seconds{node="n1",webhook="`+name+`"}`)
+	_, metrics := n1.get("/metrics")
+	_, status := n1.get("/api/v1/status")
+	if all := metrics + status + logs.String(); strings.Contains(all, "secret-t") {
+		t.Errorf("the URL is shown: %s", all)
+	}
 }

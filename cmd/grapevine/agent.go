@@ -22,6 +22,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent"
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/notify/webhook"
+	"github.com/grapevine-mesh/grapevine/agent/notify/webhook/monitor"
 	"github.com/grapevine-mesh/grapevine/collectors"
 	"github.com/grapevine-mesh/grapevine/internal/base/beat"
 	"github.com/grapevine-mesh/grapevine/internal/base/logging"
@@ -135,6 +136,10 @@ func addAgentFlags(flags *pflag.FlagSet, cfg *agent.Config) {
 	bindVariable(flags, "webhook.url", "GRAPEVINE_WEBHOOK_URL")
 	labelsFlag(flags, &cfg.Webhook.Labels, "webhook.label", "NAME=VALUE to add to the alerts in these messages, such as team=platform; repeatable.")
 	httpClientFlag(flags, &cfg.Webhook.Client, "webhook.config.file", "File with credentials and TLS for webhooks, in the format of Prometheus' HTTP client configuration.")
+
+	urlsFlag(flags, &cfg.Webhook.Monitors, monitor.ParseTarget, "heartbeat.url", "A monitor to call every minute with the status of the cluster, so that it notices a dead site: Healthchecks, Uptime Kuma, Gatus, or any that accepts POST; repeatable. Give it to all nodes: one of them calls.")
+	bindVariable(flags, "heartbeat.url", "GRAPEVINE_HEARTBEAT_URL")
+	httpClientFlag(flags, &cfg.Webhook.MonitorClient, "heartbeat.config.file", "File with credentials and TLS for --heartbeat.url, in the format of Prometheus' HTTP client configuration.")
 
 	flags.BoolVar(&cfg.Kubernetes.NodeConditions, "kubernetes.node-conditions", false, "Report root causes that are on this node as conditions of the node in Kubernetes, such as StorageReady. Tools may replace the node for that.")
 	valueFlag(flags, &cfg.Kubernetes.ConditionDelay, parseDuration, "kubernetes.node-conditions-after", "5m", "How long a root cause has to last before its condition is False.")

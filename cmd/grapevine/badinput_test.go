@@ -177,6 +177,7 @@ func TestBadInput(t *testing.T) {
 		{"bad URL of a webhook", []string{"--webhook.url=chat.example.org"}, []string{"--webhook.url: "}},
 		{"two lines as the name of a cluster", []string{"--cluster.name=a\nb"}, []string{`--cluster.name: "a\nb" is not a name`}},
 		{"a long name of a cluster", []string{"--cluster.name=" + strings.Repeat("a", 65)}, []string{"at most 64 printable characters"}},
+		{"bad URL of a monitor", []string{"--heartbeat.url=hc-ping.com/secret"}, []string{"--heartbeat.url: this is not an address"}},
 		{"no label", []string{"--remote.label=paris"}, []string{`--remote.label: "paris" is not a label`}},
 		{"bad HTTP client configuration", []string{"members", "--http.config.file=" + absent}, []string{"--http.config.file: "}},
 		{"certificate without authority", []string{"keygen", "cert", "--dir=" + t.TempDir(), "--node=n1"}, []string{"keygen ca"}},

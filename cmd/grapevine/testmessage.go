@@ -24,7 +24,7 @@ func testMessageCommand() *cobra.Command {
 		Use:   "test-message",
 		Short: "Send a test message to all webhooks and Alertmanagers",
 		Long: `Make the agent of this node send a test message to each of its webhooks and
-Alertmanagers, and print what they answer.
+Alertmanagers, and a heartbeat to each monitor, and print what they answer.
 
 The exit code is 0 if all accept it, 2 if one does not, and 3 if nothing was
 sent.`,

@@ -12,9 +12,9 @@ import (
 // Check is the declaration.
 var Check = check.Check{
 	Name:     "notifications",
-	Measures: "whether webhooks, Alertmanagers and Kubernetes have accepted the last message of this node",
+	Measures: "whether webhooks, monitors of heartbeats, Alertmanagers and Kubernetes have accepted the last message of this node",
 	Why:      "Notifications about incidents do not arrive while the receiver refuses messages.",
-	Subject:  "`webhook` or `Alertmanager`, and its host; `node conditions`; `events`",
+	Subject:  "`webhook`, `monitor` or `Alertmanager`, and its host; `node conditions`; `events`",
 	Faults:   []*check.Fault{fault.NotificationsKind},
 	Metrics:  check.MetricsOf("notifications"),
 	Settings: func() check.Settings {
@@ -33,7 +33,7 @@ func (*settings) Start(env *check.Env) (check.Run, error) {
 		return nil, check.NeedsAgent
 	}
 	if len(env.Receivers()) == 0 {
-		return nil, check.Absent("neither --webhook.url nor --alertmanager.url is set")
+		return nil, check.Absent("none of --webhook.url, --heartbeat.url and --alertmanager.url is set")
 	}
 	return func(_ context.Context, r *check.Report) error {
 		for _, receiver := range env.Receivers() {

@@ -1,7 +1,9 @@
 package chart
 
 import (
+	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -122,5 +124,30 @@ func TestPublishedChart(t *testing.T) {
 		if got := r.agents.Spec.Template.Spec.Containers[0].Image; got != want {
 			t.Errorf("%s: got %s, want %s", value, got, want)
 		}
+	}
+}
+
+// The URLs of monitors are only in a Secret, and the agents restart when they change.
+func TestHeartbeats(t *testing.T) {
+	const variable = `{name: GRAPEVINE_HEARTBEAT_URL, valueFrom: {secretKeyRef: {name: %s, key: urls}}}`
+	out, err := helm(t, "template", "grapevine", chart, "--set=heartbeats={https://a/secret-1,https://b/secret-2}")
+	try.Must(t, err)
+	urls := "urls: " + base64.StdEncoding.EncodeToString([]byte("https://a/secret-1\nhttps://b/secret-2"))
+	for _, want := range []string{fmt.Sprintf(variable, "grapevine-heartbeats"), "\n  name: grapevine-heartbeats\n", urls} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is not in %s", want, out)
+		}
+	}
+	if strings.Contains(out, "secret-1") {
+		t.Errorf("a URL is outside of the Secret: %s", out)
+	}
+	changed := render(t, chart, "--set=heartbeats={https://a/secret-3}")
+	if checksum := changed.agents.Spec.Template.Annotations["checksum/config"]; strings.Contains(out, checksum) {
+		t.Errorf("other URLs have the same checksum %q", checksum)
+	}
+	out, err = helm(t, "template", "grapevine", chart, "--set=heartbeatSecret=own")
+	try.Must(t, err)
+	if !strings.Contains(out, fmt.Sprintf(variable, "own")) || strings.Contains(out, "grapevine-heartbeats") {
+		t.Errorf("the Secret of the user is not the only one: %s", out)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 
 	"github.com/prometheus/common/model"
 )
@@ -11,7 +12,7 @@ import (
 // Delivery says whether a receiver has accepted a message.
 type Delivery struct {
 	Receiver string `json:"receiver"`          // such as "webhook hooks.slack.com"
-	Format   string `json:"format,omitempty"`  // of a webhook
+	Format   string `json:"format,omitempty"`  // of a webhook or a heartbeat
 	Failure  string `json:"failure,omitempty"` // empty if the message was accepted
 	// Answer is what the receiver wrote about the failure. It may repeat parts of the request, so it stays on this node.
 	Answer string `json:"answer,omitempty"`
@@ -29,6 +30,19 @@ func NewDelivery(receiver, format string, err error) Delivery {
 		d.Failure = err.Error()
 	}
 	return d
+}
+
+// ParseURL reads the URL of a receiver, which may begin with a format and a plus sign: slack+https://example.org.
+func ParseURL(written string) (u *url.URL, format string, ok bool) {
+	u, err := url.Parse(written)
+	if err != nil || u.Host == "" {
+		return nil, "", false
+	}
+	if prefix, scheme, hasFormat := strings.Cut(u.Scheme, "+"); hasFormat {
+		format = prefix
+		u.Scheme = scheme
+	}
+	return u, format, u.Scheme == "http" || u.Scheme == "https"
 }
 
 // ReceiverNames gives receivers names without secrets. It counts the receivers on each host.

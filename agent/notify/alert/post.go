@@ -33,14 +33,20 @@ const maxText = 200
 
 // Post sends a request. The error is a *Failure or post.ErrNoAnswer.
 func Post(ctx context.Context, client *http.Client, to *url.URL, header http.Header, body []byte) error {
-	answer, err := post.Do(ctx, client, to, header, body)
+	_, err := Send(ctx, client, http.MethodPost, to, header, body)
+	return err
+}
+
+// Send is Post with any method. It returns the beginning of the answer to a request that was accepted.
+func Send(ctx context.Context, client *http.Client, method string, to *url.URL, header http.Header, body []byte) (string, error) {
+	answer, err := post.Send(ctx, client, method, to, header, body)
 	switch {
 	case errors.Is(err, post.ErrNoAnswer):
-		return err
+		return "", err
 	case err != nil:
-		return &Failure{Reason: text.Clip(hideSecrets(err.Error(), to), maxText)}
+		return "", &Failure{Reason: text.Clip(hideSecrets(err.Error(), to), maxText)}
 	case answer.Code/100 == 2:
-		return nil
+		return answer.Reason, nil
 	}
 	failure := &Failure{
 		Reason: fmt.Sprintf("%d %s", answer.Code, http.StatusText(answer.Code)),
@@ -51,7 +57,7 @@ func Post(ctx context.Context, client *http.Client, to *url.URL, header http.Hea
 		wait, _ := time.ParseDuration(answer.Header.Get("Retry-After") + "s") // zero without the header
 		failure.RetryAfter = max(wait, time.Second)
 	}
-	return failure
+	return "", failure
 }
 
 // PostJSON is Post for content that is sent as JSON.

@@ -17,11 +17,13 @@ const (
 	Interval = 10 * time.Second
 	// MinAbsence is how long a cause has to be absent before it is over. The Prometheus rule waits as long.
 	MinAbsence = 2 * time.Minute
+	// CriticalDelay is how long a critical cause has to last before anybody is notified.
+	CriticalDelay = 30 * time.Second
 )
 
 // pending is how long a cause has to last before its alert fires. The Prometheus rule waits as long.
 var pending = map[health.Status]time.Duration{
-	health.Critical: 30 * time.Second,
+	health.Critical: CriticalDelay,
 	health.Warning:  5 * time.Minute,
 }
 

@@ -3,22 +3,34 @@ package webhook
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
-// handover is how long a node waits before it sends instead of another one. Until then, it has learned all that
-// the other one has told.
-const handover = 30 * time.Second
+// election decides which node sends to one receiver. The nodes agree on that through their metrics.
+type election struct {
+	name     string        // of the receiver; the same on all nodes
+	pause    time.Duration // how long this node leaves the receiver to the others after a failure
+	handover time.Duration // how long this node waits before it sends instead of another one
 
-// learn takes over what other nodes have told the receiver.
-func (r *receiver) learn(view *clusterview.View, now time.Time) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.told.expire(now)
-	maps.DeleteFunc(r.otherSuccesses, func(node string, _ float64) bool {
+	otherSentAt    time.Time          // when another node was last the sender
+	otherSuccesses map[string]float64 // the last value of successMetric, by node
+
+	mu        sync.Mutex // guards what follows, and is held only to write it or to read it for metrics
+	state     deliveryState
+	isSending bool // whether a message is on its way, and its result is not noted yet
+	canSend   bool // whether this node gets the metrics of all others
+	isChosen  bool // whether this node is one of the few that may send
+}
+
+// learnSuccesses ends the failure of this node when the receiver has accepted a message from another one.
+func (e *election) learnSuccesses(view *clusterview.View) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	maps.DeleteFunc(e.otherSuccesses, func(node string, _ float64) bool {
 		_, isKnown := view.Node(node)
 		return !isKnown
 	})
@@ -27,14 +39,9 @@ func (r *receiver) learn(view *clusterview.View, now time.Time) {
 		if node.Name == view.Self {
 			continue
 		}
-		if success, ok := r.gauge(node, successMetric); ok && success != r.otherSuccesses[node.Name] {
-			r.otherSuccesses[node.Name] = success // only the change counts, because clocks may disagree
-			r.state.failure = nil                 // a pause remains, in which that node goes on
-		}
-		for id, t := range r.sharedBy(node.Snapshot) {
-			if r.told.learn(id, t, now) {
-				r.isUnsaved = true
-			}
+		if success, ok := e.gauge(node, successMetric); ok && success != e.otherSuccesses[node.Name] {
+			e.otherSuccesses[node.Name] = success // only the change counts, because clocks may disagree
+			e.state.failure = nil                 // a pause remains, in which that node goes on
 		}
 	}
 }
@@ -46,25 +53,26 @@ type candidate struct {
 	isSending  bool
 }
 
-func (d *deliveryState) candidate(now time.Time) candidate {
-	if now.Sub(d.failedAt) < retryDelay {
+// self returns this node as a candidate. The caller holds mu.
+func (e *election) self(now time.Time) candidate {
+	if now.Sub(e.state.failedAt) < e.pause {
 		return candidate{}
 	}
-	return candidate{isWorking: d.failure == nil, isRetrying: d.failure != nil}
+	return candidate{isWorking: e.state.failure == nil, isRetrying: e.state.failure != nil}
 }
 
 // isSender reports whether this node is the one that sends. That is the first of the few chosen nodes for which the
 // receiver works. If it works for none, it is the first that is ready to try again.
-func (r *receiver) isSender(view *clusterview.View, now time.Time) bool {
-	candidates := r.otherCandidates(view)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.canSend = view.Complete
-	if r.canSend {
-		candidates[view.Self] = r.state.candidate(now)
+func (e *election) isSender(view *clusterview.View, now time.Time) bool {
+	candidates := e.otherCandidates(view)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.canSend = view.Complete
+	if e.canSend {
+		candidates[view.Self] = e.self(now)
 	}
 	chosen := alert.ChooseSenders(slices.Collect(maps.Keys(candidates)))
-	r.isChosen = slices.Contains(chosen, view.Self)
+	e.isChosen = slices.Contains(chosen, view.Self)
 
 	first := slices.IndexFunc(chosen, func(node string) bool { return candidates[node].isWorking })
 	if first < 0 {
@@ -74,27 +82,28 @@ func (r *receiver) isSender(view *clusterview.View, now time.Time) bool {
 		return false
 	}
 	if chosen[first] != view.Self {
-		r.otherSentAt = now
+		e.otherSentAt = now
+		return false
 	}
 	for _, c := range candidates {
 		if c.isSending { // it may be the same message
 			return false
 		}
 	}
-	return now.Sub(r.otherSentAt) >= handover
+	return now.Sub(e.otherSentAt) >= e.handover
 }
 
 // otherCandidates returns the other nodes that can send, by name.
-func (r *receiver) otherCandidates(view *clusterview.View) map[string]candidate {
+func (e *election) otherCandidates(view *clusterview.View) map[string]candidate {
 	candidates := map[string]candidate{}
 	for i := range view.Nodes {
 		node := &view.Nodes[i]
 		if !node.Up || node.Name == view.Self {
 			continue
 		}
-		if working, ok := r.gauge(node, workingMetric); ok {
-			retrying, _ := r.gauge(node, retryingMetric)
-			sending, _ := r.gauge(node, sendingMetric)
+		if working, ok := e.gauge(node, workingMetric); ok {
+			retrying, _ := e.gauge(node, retryingMetric)
+			sending, _ := e.gauge(node, sendingMetric)
 			candidates[node.Name] = candidate{isWorking: working == 1, isRetrying: retrying == 1, isSending: sending == 1}
 		}
 	}

@@ -27,8 +27,9 @@ import (
 // testCluster has six nodes with names of one letter. On any of them the container runtime may have a problem. They
 // choose e, d and b to send, in this order.
 type testCluster struct {
-	t    *testing.T
-	dirs string
+	t      *testing.T
+	dirs   string
+	adjust func(node string, cfg *Config) // changes the configuration of each agent
 
 	logger log.Logger // of all agents; it writes to log, one line at a time
 	log    bytes.Buffer
@@ -47,6 +48,7 @@ type testCluster struct {
 }
 
 type testAgent struct {
+	sender   *Sender
 	registry *prometheus.Registry
 	stop     func()
 }
@@ -54,8 +56,12 @@ type testAgent struct {
 const testNodes = "abcdef"
 
 func newTestCluster(t *testing.T) *testCluster {
+	return newAdjustedCluster(t, func(string, *Config) {})
+}
+
+func newAdjustedCluster(t *testing.T, adjust func(node string, cfg *Config)) *testCluster {
 	c := &testCluster{
-		t: t, dirs: t.TempDir(), sides: testNodes,
+		t: t, adjust: adjust, dirs: t.TempDir(), sides: testNodes,
 		running: map[string]*testAgent{}, shared: map[string]*health.Snapshot{}, problems: map[string]health.Status{}, since: map[string]time.Time{},
 	}
 	c.logger = log.NewLogfmtLogger(log.NewSyncWriter(&c.log))
@@ -76,7 +82,7 @@ func (c *testCluster) start(node string) {
 		return c.silences
 	}
 	registry := prometheus.NewRegistry()
-	s := New(Config{
+	cfg := Config{
 		Targets: []Target{{URL: &url.URL{Scheme: "http", Host: "bridge", Path: "/hooks/token-1234", User: url.UserPassword("user", "pass")}}},
 		Client:  &http.Client{Transport: transport(func(r *http.Request) error { return c.receive(node, r) })},
 		File:    filepath.Join(c.dirs, node, "webhooks.json"),
@@ -84,7 +90,9 @@ func (c *testCluster) start(node string) {
 		View:    func() clusterview.View { return c.view(node) },
 		Logger:  c.logger,
 		Shared:  registry,
-	})
+	}
+	c.adjust(node, &cfg)
+	s := New(cfg)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var parts sync.WaitGroup
 	parts.Go(func() { s.Run(ctx) })
@@ -100,7 +108,7 @@ func (c *testCluster) start(node string) {
 	})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.running[node] = &testAgent{registry: registry, stop: func() {
+	c.running[node] = &testAgent{sender: s, registry: registry, stop: func() {
 		cancel()
 		parts.Wait()
 	}}

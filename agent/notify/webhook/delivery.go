@@ -96,18 +96,24 @@ func (s *Sender) Deliveries() (all []alert.Delivery) {
 		all = append(all, r.describe(r.state.failure))
 		r.mu.Unlock()
 	}
+	for _, h := range s.heartbeats {
+		all = append(all, h.describe(h.lastingFailure(time.Now())))
+	}
 	return all
 }
 
-// SendTest sends a test message to all receivers at the same time.
+// SendTest sends a test message to all receivers, and a heartbeat to all monitors, at the same time.
 func (s *Sender) SendTest(ctx context.Context) []alert.Delivery {
 	status := s.cfg.Status()
 	from := alert.NewOrigin(&status, s.cfg.Scheme, s.cfg.Labels)
 	test := &alert.Episode{Alert: alert.NewTest(status.Node, from), StartsAt: time.Now()}
-	all := make([]alert.Delivery, len(s.receivers))
+	all := make([]alert.Delivery, len(s.receivers)+len(s.heartbeats))
 	var requests sync.WaitGroup
 	for i, r := range s.receivers {
 		requests.Go(func() { all[i] = r.describe(r.deliver(ctx, []alertNews{{Episode: test}}, from)) })
+	}
+	for i, h := range s.heartbeats {
+		requests.Go(func() { all[len(s.receivers)+i] = h.describe(h.send(ctx)) })
 	}
 	requests.Wait()
 	return all

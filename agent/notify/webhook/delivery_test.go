@@ -89,7 +89,7 @@ func TestFailureLastsUntilSuccess(t *testing.T) {
 func TestOneRequestAtATime(t *testing.T) {
 	for _, isSending := range []bool{false, true} {
 		registry := prometheus.NewRegistry()
-		registry.MustRegister(collector{[]*receiver{{name: "bridge", canSend: true, isSending: isSending}}})
+		registry.MustRegister(collector{receivers: []*receiver{{election: election{name: "bridge", canSend: true, isSending: isSending}}}})
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +97,7 @@ func TestOneRequestAtATime(t *testing.T) {
 		schema, values := health.FromFamilies("", "node", families)
 		other := clusterview.Node{Name: "d", Up: true, Snapshot: &health.Snapshot{Node: "d", Schema: schema, Values: values}}
 		view := clusterview.View{Self: "e", Complete: true, Nodes: []clusterview.Node{other}}
-		if got := (&receiver{name: "bridge"}).isSender(&view, time.Now()); got == isSending {
+		if got := (&election{name: "bridge"}).isSender(&view, time.Now()); got == isSending {
 			t.Errorf("d is sending: %t, e is the sender: %t", isSending, got)
 		}
 	}

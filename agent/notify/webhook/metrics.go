@@ -24,7 +24,8 @@ const (
 
 var (
 	workingDesc = prometheus.NewDesc(workingMetric,
-		"Whether this node can send messages to a webhook (--webhook.url). After a failed attempt it is 0 until the webhook accepts a message.",
+		"Whether this node can send messages to a webhook (--webhook.url), or to a monitor (--heartbeat.url; the label begins with monitor). "+
+			"After a failed attempt it is 0 until the webhook accepts a message.",
 		[]string{"webhook"}, nil)
 	retryingDesc = prometheus.NewDesc(retryingMetric,
 		"Whether this node is ready to try a webhook again after a failed attempt.",
@@ -46,7 +47,10 @@ var (
 )
 
 // collector has the metrics by which nodes tell each other what the receivers know.
-type collector struct{ receivers []*receiver }
+type collector struct {
+	receivers  []*receiver
+	heartbeats []*heartbeat
+}
 
 // Describe implements prometheus.Collector.
 func (collector) Describe(ch chan<- *prometheus.Desc) {
@@ -63,20 +67,30 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	for _, r := range c.receivers {
 		r.collect(ch, time.Now())
 	}
+	for _, h := range c.heartbeats {
+		h.mu.Lock()
+		h.collectState(ch, time.Now())
+		h.mu.Unlock()
+	}
+}
+
+// collectState sends what the other nodes need for the election. The caller holds mu.
+func (e *election) collectState(ch chan<- prometheus.Metric, now time.Time) {
+	if e.canSend {
+		self := e.self(now)
+		ch <- prometheus.MustNewConstMetric(workingDesc, prometheus.GaugeValue, health.BoolValue(self.isWorking), e.name)
+		ch <- prometheus.MustNewConstMetric(retryingDesc, prometheus.GaugeValue, health.BoolValue(self.isRetrying), e.name)
+		ch <- prometheus.MustNewConstMetric(sendingDesc, prometheus.GaugeValue, health.BoolValue(e.isSending), e.name)
+	}
+	if !e.state.acceptedAt.IsZero() {
+		ch <- prometheus.MustNewConstMetric(successDesc, prometheus.GaugeValue, float64(e.state.acceptedAt.Unix()), e.name)
+	}
 }
 
 func (r *receiver) collect(ch chan<- prometheus.Metric, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.canSend {
-		self := r.state.candidate(now)
-		ch <- prometheus.MustNewConstMetric(workingDesc, prometheus.GaugeValue, health.BoolValue(self.isWorking), r.name)
-		ch <- prometheus.MustNewConstMetric(retryingDesc, prometheus.GaugeValue, health.BoolValue(self.isRetrying), r.name)
-		ch <- prometheus.MustNewConstMetric(sendingDesc, prometheus.GaugeValue, health.BoolValue(r.isSending), r.name)
-	}
-	if !r.state.acceptedAt.IsZero() {
-		ch <- prometheus.MustNewConstMetric(successDesc, prometheus.GaugeValue, float64(r.state.acceptedAt.Unix()), r.name)
-	}
+	r.collectState(ch, now)
 	if !r.isChosen {
 		return
 	}
@@ -93,9 +107,9 @@ func (r *receiver) collect(ch chan<- prometheus.Metric, now time.Time) {
 }
 
 // gauge returns the value that a metric of another node has for this receiver.
-func (r *receiver) gauge(node *clusterview.Node, metric string) (float64, bool) {
+func (e *election) gauge(node *clusterview.Node, metric string) (float64, bool) {
 	for labels, value := range node.Snapshot.Gauge(metric) {
-		if health.LabelValue(labels, "webhook") == r.name {
+		if health.LabelValue(labels, "webhook") == e.name {
 			return value, true
 		}
 	}

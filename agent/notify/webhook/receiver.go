@@ -18,36 +18,54 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/base/post"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
-// updateInterval is how soon a receiver is told that a cause it knows has reached further nodes.
-const updateInterval = 5 * time.Minute
+const (
+	// updateInterval is how soon a receiver is told that a cause it knows has reached further nodes.
+	updateInterval = 5 * time.Minute
+	// handover is how long a node waits before it sends instead of another one. Until then, it has learned all that
+	// the other one has told.
+	handover = 30 * time.Second
+)
 
 // receiver is a webhook, with what it has been told.
 type receiver struct {
 	Target
-	name   string
+	election
 	client *http.Client
 	logger log.Logger
 	past   func(context.Context, time.Time) []history.Event // may be nil
 	// changed is the same for all receivers: see Sender.Changed.
 	changed chan<- struct{}
 
-	failures       logging.Reasons
-	attemptedAt    map[string]time.Time // when a message about a cause was last sent, successfully or not
-	otherSentAt    time.Time            // when another node was last the sender
-	isUnsaved      bool                 // whether told has changed since it was saved
-	otherSuccesses map[string]float64   // the last value of successMetric, by node
+	failures    logging.Reasons
+	attemptedAt map[string]time.Time // when a message about a cause was last sent, successfully or not
+	isUnsaved   bool                 // whether told has changed since it was saved
 
 	posting    sync.Mutex // held during a request; guards nextPostAt
 	nextPostAt time.Time
 
-	mu        sync.Mutex // guards what follows, and is held only to write it or to read it for metrics
-	told      ledger
-	state     deliveryState
-	isSending bool // whether a message is on its way, and its result is not in told yet
-	canSend   bool // whether this node learns from the others what they have told
-	isChosen  bool // whether this node is one of the few that may send
+	told ledger // guarded by mu
+}
+
+// learn takes over what other nodes have told the receiver.
+func (r *receiver) learn(view *clusterview.View, now time.Time) {
+	r.learnSuccesses(view)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.told.expire(now)
+	for i := range view.Nodes {
+		node := &view.Nodes[i]
+		if node.Name == view.Self {
+			continue
+		}
+		for id, t := range r.sharedBy(node.Snapshot) {
+			if r.told.learn(id, t, now) {
+				r.isUnsaved = true
+			}
+		}
+	}
 }
 
 // tell sends a message about each cause of which the receiver does not know that it began, grew or is over. Then it

@@ -30,7 +30,7 @@ func TestDamagedFile(t *testing.T) {
 			}
 			var logged bytes.Buffer
 			s := New(Config{File: file, Logger: log.NewLogfmtLogger(&logged), Shared: prometheus.NewRegistry()})
-			s.receivers = []*receiver{{name: "bridge", told: ledger{}}}
+			s.receivers = []*receiver{{election: election{name: "bridge"}, told: ledger{}}}
 			s.restore(time.Now())
 			s.adoptAlerts(time.Now())
 			s.alerts.DeleteAbsent(s.needsMessage)

@@ -26,18 +26,11 @@ const defaultFormat = "alertmanager"
 // ParseTarget reads a URL, which may begin with a format: mattermost+https://chat.example.org/hooks/KEY. Without one,
 // a well-known service gets its own format. Errors do not repeat the URL, which may be secret.
 func ParseTarget(written string) (Target, error) {
-	u, err := url.Parse(written)
-	if err != nil || u.Host == "" {
-		return Target{}, errNoTarget
-	}
-	format, scheme, hasFormat := strings.Cut(u.Scheme, "+")
-	if hasFormat {
-		u.Scheme = scheme
-	}
+	u, format, ok := alert.ParseURL(written)
 	switch {
-	case u.Scheme != "http" && u.Scheme != "https":
+	case !ok:
 		return Target{}, errNoTarget
-	case !hasFormat:
+	case format == "":
 		recognized, isGuess := chat.Recognize(u)
 		return Target{URL: u, Chat: recognized, IsGuess: isGuess}, nil
 	case format == defaultFormat:

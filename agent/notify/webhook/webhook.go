@@ -6,6 +6,8 @@
 //
 // A receiver that does not answer may be slow and forward each message, or hang and forward none. So any node repeats
 // such a message, but only once, and not while the receiver hangs.
+//
+// It also sends heartbeats to monitors. The node that does so is chosen in the same way.
 package webhook
 
 import (
@@ -21,6 +23,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/agent/history"
 	"github.com/grapevine-mesh/grapevine/agent/notify/alert"
+	"github.com/grapevine-mesh/grapevine/agent/notify/webhook/monitor"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/base/logging"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
@@ -44,6 +47,9 @@ type Config struct {
 	Scheme  string         // of the status page, to which messages link: http or https
 	File    string         // for what the next run needs to know
 
+	Monitors      []monitor.Target // get heartbeats
+	MonitorClient *http.Client     // as Client; may be nil without monitors
+
 	Status func() diagnosis.Status // returns the cluster as this node sees it
 	View   func() clusterview.View // returns what the other nodes share
 	// Past returns the causes and groups that went on after a time, by the history; may be nil.
@@ -54,10 +60,11 @@ type Config struct {
 
 // Sender sends messages while this node is the one that does.
 type Sender struct {
-	cfg       Config
-	alerts    alert.Tracker
-	receivers []*receiver
-	changed   chan struct{}
+	cfg        Config
+	alerts     alert.Tracker
+	receivers  []*receiver
+	heartbeats []*heartbeat
+	changed    chan struct{}
 
 	saveFailures logging.Reasons
 	disk         blocking.Disk
@@ -70,19 +77,21 @@ func New(cfg Config) *Sender {
 	for _, target := range cfg.Targets {
 		name := names.Add(target.URL)
 		s.receivers = append(s.receivers, &receiver{
-			name:           name,
-			changed:        s.changed,
-			Target:         target,
-			past:           cfg.Past,
-			client:         cfg.Client,
-			logger:         log.With(cfg.Logger, "webhook", name),
-			attemptedAt:    map[string]time.Time{},
-			otherSentAt:    time.Now(), // another node may have sent until this agent started
-			otherSuccesses: map[string]float64{},
-			told:           ledger{},
+			election: election{
+				name: name, pause: retryDelay, handover: handover, otherSuccesses: map[string]float64{},
+				otherSentAt: time.Now(), // another node may have sent until this agent started
+			},
+			changed:     s.changed,
+			Target:      target,
+			past:        cfg.Past,
+			client:      cfg.Client,
+			logger:      log.With(cfg.Logger, "webhook", name),
+			attemptedAt: map[string]time.Time{},
+			told:        ledger{},
 		})
 	}
-	cfg.Shared.MustRegister(collector{s.receivers})
+	s.heartbeats = newHeartbeats(&s.cfg, s.changed)
+	cfg.Shared.MustRegister(collector{s.receivers, s.heartbeats})
 	return s
 }
 
@@ -90,11 +99,19 @@ func New(cfg Config) *Sender {
 // at once: if it stops before, they do not know what it has told.
 func (s *Sender) Changed() <-chan struct{} { return s.changed }
 
-// Run sends messages until ctx ends. Without targets it returns at once.
+// Run sends messages and heartbeats until ctx ends. Without targets and monitors it returns at once.
 func (s *Sender) Run(ctx context.Context) {
-	if len(s.receivers) == 0 {
-		return
+	var parts sync.WaitGroup
+	for _, h := range s.heartbeats {
+		parts.Go(func() { h.run(ctx) })
 	}
+	if len(s.receivers) > 0 {
+		s.sendMessages(ctx)
+	}
+	parts.Wait()
+}
+
+func (s *Sender) sendMessages(ctx context.Context) {
 	defer s.cfg.Client.CloseIdleConnections()
 	s.restore(time.Now())
 	ticker := time.NewTicker(alert.Interval)

@@ -29,6 +29,11 @@ args: []
 webhooks: []
 webhookSecret: ""
 
+# Monitors outside of the cluster, which one agent calls every minute, so that they notice a dead site:
+# Healthchecks, Uptime Kuma, Gatus, or any that accepts POST. The URLs are stored like those of webhooks.
+heartbeats: []
+heartbeatSecret: ""
+
 # Settings of the checks, as in docs/checks.md.
 checks:
   # One of the agents tests every five minutes whether pods are scheduled, run and reach each other.

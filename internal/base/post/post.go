@@ -34,12 +34,17 @@ type Answer struct {
 
 // Do sends a POST request. The error does not have the URL, which may contain a password.
 func Do(ctx context.Context, client *http.Client, to *url.URL, header http.Header, body []byte) (*Answer, error) {
+	return Send(ctx, client, http.MethodPost, to, header, body)
+}
+
+// Send is Do with any method.
+func Send(ctx context.Context, client *http.Client, method string, to *url.URL, header http.Header, body []byte) (*Answer, error) {
 	var isConnecting atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { isConnecting.Store(true) },
 		GotConn: func(httptrace.GotConnInfo) { isConnecting.Store(false) },
 	})
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to.String(), bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, to.String(), bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,8 @@
 {{- $data := .Values.dataPath | default "/var/lib/grapevine" }}
 {{- $config := include "grapevine.config" . }}
 {{- $checksum := sha256sum (.Values.webhooks | empty | ternary $config (print $config .Values.webhooks)) }}
+{{- with .Values.heartbeats }}{{ $checksum = sha256sum (print $checksum .) }}{{ end }}
+{{- $heartbeats := .Values.heartbeatSecret | default (.Values.heartbeats | empty | ternary "" (print $name "-heartbeats")) }}
 {{- $webhooks := .Values.webhookSecret | default (.Values.webhooks | empty | ternary "" (print $name "-webhooks")) }}
 apiVersion: apps/v1
 kind: DaemonSet
@@ -71,6 +73,9 @@ spec:
             {{- with $webhooks }}
             - {name: GRAPEVINE_WEBHOOK_URL, valueFrom: {secretKeyRef: {name: {{ . }}, key: urls}}}
             {{- end }}
+            {{- with $heartbeats }}
+            - {name: GRAPEVINE_HEARTBEAT_URL, valueFrom: {secretKeyRef: {name: {{ . }}, key: urls}}}
+            {{- end }}
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}
@@ -133,6 +138,17 @@ metadata:
   labels: {{ include "grapevine.labels" . }}
 data:
   urls: {{ join "\n" .Values.webhooks | b64enc }}
+---
+{{- end }}
+{{- if and .Values.heartbeats (not .Values.heartbeatSecret) }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $heartbeats }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{ include "grapevine.labels" . }}
+data:
+  urls: {{ join "\n" .Values.heartbeats | b64enc }}
 ---
 {{- end }}
 apiVersion: v1
