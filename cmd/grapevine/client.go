@@ -63,6 +63,9 @@ func (c *client) addFlags(cmd *cobra.Command) {
 		return err
 	})
 	c.hasURL = false // the default has been parsed
+	if isOutsideOfCluster() {
+		flags.Lookup("url").DefValue = "" // the default is the kubeconfig
+	}
 	httpClientFlag(flags, &c.http, "http.config.file", "`FILE` with credentials and TLS for --url, in the format of Prometheus' HTTP client configuration.")
 	bindVariable(flags, "url", "GRAPEVINE_URL")
 	bindVariable(flags, "http.config.file", "GRAPEVINE_HTTP_CONFIG_FILE")

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -20,6 +21,9 @@ const (
 
 // isPlugin reports whether the user has typed kubectl grapevine.
 func isPlugin() bool { return programName() == pluginName || programName() == completerName }
+
+// isOutsideOfCluster reports whether this is no node, so that no agent is expected here.
+func isOutsideOfCluster() bool { return isPlugin() || runtime.GOOS != "linux" }
 
 // programName is in lower case, because Windows ignores the case of file names.
 func programName() string {

@@ -44,7 +44,7 @@ func TestNodeCommandNames(t *testing.T) {
 }
 
 // installPlugin returns a function that runs the real kubectl, which finds the plugin in its path.
-func installPlugin(t *testing.T) func(args ...string) (code int, stdout, stderr string) {
+func installPlugin(t *testing.T, apiServer string) func(args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	need.Cluster(t)
 	kubectl := need.Program(t, "kubectl")
@@ -54,7 +54,7 @@ func installPlugin(t *testing.T) func(args ...string) (code int, stdout, stderr 
 			t.Fatal(err)
 		}
 	}
-	config := strings.TrimPrefix(kubeconfig(t, reserveClosedPort(t)), "--kubeconfig=")
+	config := strings.TrimPrefix(kubeconfig(t, apiServer), "--kubeconfig=")
 	return func(args ...string) (int, string, string) {
 		var stdout, stderr strings.Builder
 		cmd := exec.CommandContext(t.Context(), kubectl, args...)
@@ -69,7 +69,8 @@ func installPlugin(t *testing.T) func(args ...string) (code int, stdout, stderr 
 }
 
 func TestKubectlPlugin(t *testing.T) {
-	kubectl := installPlugin(t)
+	apiServer := reserveClosedPort(t)
+	kubectl := installPlugin(t, apiServer)
 	agent := "--url=" + startFakeAgent(t, web.StatusPath, incidentStatus(health.Critical))
 
 	t.Run("only the suggested commands differ", func(t *testing.T) {
@@ -86,10 +87,18 @@ func TestKubectlPlugin(t *testing.T) {
 			want := regexp.MustCompile(`(?m)(^  |[:;] |see )grapevine `).ReplaceAllString(stdout+stderr, "${1}kubectl grapevine ")
 			code, stdout, stderr := kubectl(append([]string{"grapevine"}, args...)...)
 			got := stdout + stderr
+			want = regexp.MustCompile(`\(default\s+http://\S+`).ReplaceAllString(want, "")
 			hasSameWords := slices.Equal(strings.Fields(got), strings.Fields(want)) // longer lines break elsewhere
 			if code != wantCode || !hasSameWords || !strings.Contains(got, "kubectl grapevine ") {
 				t.Errorf("%q: exit code %d and\n%s\nwant %d and\n%s", args, code, got, wantCode, want)
 			}
+		}
+	})
+	t.Run("it uses the kubeconfig without a flag", func(t *testing.T) {
+		code, stdout, stderr := kubectl("grapevine", "status")
+		want := "UNKNOWN  the API server at " + strings.TrimPrefix(apiServer, "http://") + " cannot be queried: connection refused\n"
+		if code != int(health.Unknown) || stdout+stderr != want {
+			t.Errorf("exit code %d and %q, want 3 and %q", code, stdout+stderr, want)
 		}
 	})
 	t.Run("the help has no commands for nodes", func(t *testing.T) {

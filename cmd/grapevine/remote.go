@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"time"
 
@@ -38,7 +37,7 @@ func (c *client) usesKubeconfig() bool {
 	case c.hasURL:
 		return false
 	}
-	return c.kube.forApplication || isPlugin() || runtime.GOOS != "linux"
+	return c.kube.forApplication || isOutsideOfCluster()
 }
 
 // checkFlags refuses flags that would have no effect.

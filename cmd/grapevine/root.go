@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"strings"
 
 	"github.com/prometheus/common/version"
@@ -35,7 +34,7 @@ the whole cluster on any of them.
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error { return readEnvironment(cmd.Flags()) },
 	}
 	nodeTitle := "Run on this node:"
-	if isPlugin() || runtime.GOOS != "linux" {
+	if isOutsideOfCluster() {
 		nodeTitle = "Run a test:" // the help hides the other commands of this group
 	}
 	root.AddGroup(
