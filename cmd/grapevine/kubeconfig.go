@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/common/version"
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 )
@@ -75,6 +76,9 @@ func readRESTConfig(loader clientcmd.ClientConfig) (config *rest.Config, namespa
 	}
 	if err != nil {
 		return nil, "", fmt.Errorf("reading the kubeconfig: %w", err)
+	}
+	if len(validation.IsDNS1123Label(namespace)) > 0 {
+		return nil, "", fmt.Errorf("%q is not the name of a namespace", namespace)
 	}
 	config.UserAgent = version.ComponentUserAgent("grapevine")
 	return config, namespace, nil

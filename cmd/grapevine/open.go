@@ -47,9 +47,17 @@ Exits 3 when no agent answers.`,
 		RunE:    runs(o.run),
 	}
 	o.addFlags(cmd)
-	cmd.Flags().Uint16Var(&o.port, "port", 0, "Local `PORT` of the page. Default: a free one.")
+	valueFlag(cmd.Flags(), &o.port, parsePort, "port", "", "Local `PORT` of the page. Default: a free one.")
 	cmd.Flags().BoolVar(&o.browser, "browser", true, "Start $BROWSER, or the default browser. --no-browser only prints the address.")
 	return cmd
+}
+
+func parsePort(written string) (uint16, error) {
+	port, err := strconv.ParseUint(written, 10, 16)
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a port from 1 to 65535", written)
+	}
+	return uint16(port), nil
 }
 
 func (o *openOptions) run(ctx context.Context, stdout, stderr io.Writer) (int, error) {
@@ -122,10 +130,13 @@ func (p *localPage) chooseAgent(ctx context.Context) (*endpoint, error) {
 	if p.agent != nil {
 		return p.agent, nil
 	}
+	before := p.client.found
 	if err := p.client.get(ctx, web.StatusPath, new(diagnosis.Status)); err != nil {
 		return nil, err
 	}
-	p.client.printWay(p.stderr)
+	if p.client.found != before {
+		p.client.printWay(p.stderr)
+	}
 	p.agent = new(p.client.lastAgent())
 	return p.agent, nil
 }
@@ -170,9 +181,9 @@ func (p *localPage) proxyTo(agent *endpoint, agentPath string) http.Handler {
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL = &url.URL{Scheme: agent.url.Scheme, Host: agent.url.Host, Path: root + "/" + agentPath, RawQuery: r.In.URL.RawQuery}
 			r.Out.Host = ""
-			// No header of the browser is passed on: some, such as Impersonate-User, would speak to the API server.
+			// Other headers of the browser, such as Impersonate-User, would speak to the API server.
 			// Its proxy rewrites HTML, and cuts off the end if that is compressed.
-			r.Out.Header = http.Header{"Accept-Encoding": {"identity"}}
+			r.Out.Header = http.Header{"Accept": r.In.Header.Values("Accept"), "Accept-Encoding": {"identity"}}
 			if password, ok := agent.url.User.Password(); ok {
 				r.Out.SetBasicAuth(agent.url.User.Username(), password)
 			}

@@ -63,7 +63,8 @@ const (
 	maxStartingPlugins = 32
 	pluginStartTime    = 500 * time.Millisecond
 
-	maxPluginOutput = 1 << 20 // bytes
+	pluginEndTime   = 500 * time.Millisecond // how long a plugin that is killed is waited for
+	maxPluginOutput = 1 << 20                // bytes
 )
 
 // Plugins runs the credential plugins of many clusters, without a terminal. Unlike client-go, it ends those that
@@ -147,17 +148,15 @@ func (p *Plugins) run(ctx context.Context, plugin *api.ExecConfig, environment [
 	cmd.Env = append(os.Environ(), environment...)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
-	cmd.WaitDelay = pluginStartTime // for its children, which may keep the pipes open
 	detach(cmd)
-	err := cmd.Run()
-	message := strings.TrimSpace(stderr.content.String())
-	switch {
-	case err == nil || errors.Is(err, exec.ErrWaitDelay):
-	case ctx.Err() != nil:
+	err := runUntilDone(ctx, cmd)
+	if err != nil && ctx.Err() != nil {
 		return nil, errPluginHangs
-	case message != "":
+	}
+	if message := strings.TrimSpace(stderr.content.String()); err != nil && message != "" {
 		return nil, errors.New(message[strings.LastIndex(message, "\n")+1:])
-	default:
+	}
+	if err != nil {
 		return nil, err
 	}
 	var response authentication.ExecCredential
@@ -165,6 +164,24 @@ func (p *Plugins) run(ctx context.Context, plugin *api.ExecConfig, environment [
 		return nil, errors.New("it has printed no credentials")
 	}
 	return response.Status, nil
+}
+
+// runUntilDone returns soon after ctx ends, even if a child of cmd keeps its pipes open. Cmd.WaitDelay would also
+// drop the output of a plugin that has succeeded, if this machine is too busy to read it in time.
+func runUntilDone(ctx context.Context, cmd *exec.Cmd) error {
+	done := make(chan error, 1)
+	go func() { done <- cmd.Run() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(pluginEndTime):
+		return ctx.Err()
+	}
 }
 
 // boundedBuffer drops what follows the first maxPluginOutput bytes.
