@@ -150,6 +150,11 @@ test-reasons: kubeadm-programs $(BIN)/prometheus $(BIN)/flanneld $(BIN)/flannel-
 	GRAPEVINE_TEST=reasons $(GO) test -count=1 -v -timeout 5h -run '^TestReasons$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) -healthy=$(or $(HEALTHY),1m) -routine=$(or $(ROUTINE),1m) $(if $(INTERACTIVE),-commands=/dev/tty)
 
+# It renews the recordings in test/faults/testdata/why, which make test replays.
+.PHONY: test-why
+test-why: kubeadm-programs $(BIN)/flanneld $(BIN)/flannel-install-conf ## Ask grapevine why about broken applications in a cluster of kubeadm, 15 minutes (ONLY=nodes INTERACTIVE=1)
+	GRAPEVINE_TEST=why $(GO) test -count=1 -v -timeout 2h -run '^TestWhy$$/($(ONLY))' ./test/faults $(if $(INTERACTIVE),-args -commands=/dev/tty)
+
 .PHONY: kubeadm-programs
 kubeadm-programs: build $(BIN)/etcd $(BIN)/etcdctl $(BIN)/crictl $(BIN)/coredns $(BIN)/helm $(addprefix $(BIN)/,$(kube)) packages
 	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -o $(BIN)/podnetwork ./test/kubeadm/podnetwork

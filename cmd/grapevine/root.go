@@ -47,6 +47,7 @@ the whole cluster on any of them.
 	root.AddCommand(
 		statusCommand(),
 		openCommand(),
+		whyCommand(),
 		canStopCommand(),
 		historyCommand(),
 		reportCommand(),

@@ -20,7 +20,7 @@ func (c *checker) isDNSServer(pod *corev1.Pod) bool {
 func (c *checker) reportDNS(r *check.Report, pods []*corev1.Pod) {
 	var servers []*corev1.Pod
 	for _, pod := range pods {
-		if c.isDNSServer(pod) && !hasFinished(pod) {
+		if c.isDNSServer(pod) && !kubestatus.HasFinished(pod) {
 			servers = append(servers, pod)
 		}
 	}

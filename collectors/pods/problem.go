@@ -26,7 +26,7 @@ type problem struct {
 func judgePod(now time.Time, pod *corev1.Pod, lastError string, notReady check.Latency, restarts restartRule) (podState, *problem) {
 	// A pod that has failed for good is not a problem: a new one replaces it, and the failed one
 	// remains in the API for weeks.
-	if hasFinished(pod) {
+	if kubestatus.HasFinished(pod) {
 		return done, nil
 	}
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {

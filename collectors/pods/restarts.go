@@ -8,6 +8,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 // restartWindow is how far back restarts count.
@@ -15,9 +16,6 @@ const restartWindow = 10 * time.Minute
 
 // outageAftermath is how long after an outage of the API server a container may still exit because of it.
 const outageAftermath = 30 * time.Second
-
-// endedWithNode is the reason that runtimes give for a container that is gone without an exit, as after a reboot.
-const endedWithNode = "Unknown"
 
 // restartRule says which restarts are a problem.
 type restartRule struct {
@@ -44,13 +42,13 @@ func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container co
 	if current := container.State.Terminated; current != nil && current.ExitCode != 0 {
 		end = current
 	}
-	if end == nil || now.Sub(end.FinishedAt.Time) > restartWindow || hasRecovered(now, container) {
+	if end == nil || now.Sub(end.FinishedAt.Time) > restartWindow || kubestatus.HasRecovered(now, container) {
 		return nil
 	}
 	if container.Ready && end.FinishedAt.Time.Before(rule.excusedUntil) {
 		return nil
 	}
-	if container.State.Running != nil && end.Reason == endedWithNode {
+	if container.State.Running != nil && end.Reason == kubestatus.EndedWithNode {
 		return nil
 	}
 	recent := estimateRestarts(now, pod, container.RestartCount, end)
@@ -72,7 +70,7 @@ func (rule restartRule) findProblem(now time.Time, pod *corev1.Pod, container co
 func estimateRestarts(now time.Time, pod *corev1.Pod, total int32, last *corev1.ContainerStateTerminated) float64 {
 	// A static pod that is created again may keep its total, which is then from a much longer time than its age.
 	exitedBeforePod := last.FinishedAt.Before(&pod.CreationTimestamp)
-	startedBeforeWindow := hasStarted(last) && now.Sub(last.StartedAt.Time) > restartWindow
+	startedBeforeWindow := kubestatus.HasStarted(last) && now.Sub(last.StartedAt.Time) > restartWindow
 	if exitedBeforePod || startedBeforeWindow {
 		return 1
 	}
@@ -83,21 +81,4 @@ func estimateRestarts(now time.Time, pod *corev1.Pod, total int32, last *corev1.
 // failsAtStart reports whether a run, which may be nil, has ended with an error at once.
 func failsAtStart(run *corev1.ContainerStateTerminated) bool {
 	return run != nil && run.ExitCode != 0 && run.FinishedAt.Sub(run.StartedAt.Time) < 5*time.Second
-}
-
-// hasStarted is false for a container that has failed to start. The kubelet gives that a start time in 1970.
-func hasStarted(run *corev1.ContainerStateTerminated) bool { return run.StartedAt.Unix() > 0 }
-
-// hasRecovered reports whether a container runs for so long that the reason of its last exit is probably gone.
-func hasRecovered(now time.Time, container corev1.ContainerStatus) bool {
-	current := container.State.Running
-	last := container.LastTerminationState.Terminated
-	if current == nil || last == nil || last.StartedAt.IsZero() {
-		return false
-	}
-	lastRun := last.FinishedAt.Sub(last.StartedAt.Time)
-	if !hasStarted(last) {
-		lastRun = 0
-	}
-	return now.Sub(current.StartedAt.Time) > max(30*time.Second, 2*lastRun)
 }

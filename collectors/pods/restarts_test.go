@@ -6,6 +6,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
 func TestRestartsDuringAnOutage(t *testing.T) {
@@ -76,7 +78,7 @@ func TestRecoveryAfterFailedStart(t *testing.T) {
 	for runsFor, want := range map[time.Duration]bool{10 * time.Second: false, time.Minute: true} {
 		container := recoveringContainer(0, runsFor)
 		container.LastTerminationState.Terminated.StartedAt.Time = time.Unix(0, 0)
-		if got := hasRecovered(now, container); got != want {
+		if got := kubestatus.HasRecovered(now, container); got != want {
 			t.Errorf("after %v: got %t, want %t", runsFor, got, want)
 		}
 	}

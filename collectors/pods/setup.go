@@ -9,6 +9,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
@@ -17,7 +18,7 @@ var activePods = metrics.Gauge("active", "Pods on this node that have not finish
 // reportSetup reports the number of pods, and the images of system workloads. Those of static pods are known from
 // their manifests.
 func (c *checker) reportSetup(r *check.Report, pods []*corev1.Pod) {
-	active := slices.DeleteFunc(slices.Clone(pods), hasFinished)
+	active := slices.DeleteFunc(slices.Clone(pods), kubestatus.HasFinished)
 	activePods.Set(r, float64(len(active)))
 
 	// During a rollout the newest pod counts.
@@ -36,8 +37,4 @@ func (c *checker) reportSetup(r *check.Report, pods []*corev1.Pod) {
 	for name, image := range images {
 		r.Fact(health.Setup, change.Subject(change.Image, name), image)
 	}
-}
-
-func hasFinished(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }

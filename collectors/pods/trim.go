@@ -5,6 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodepods"
 )
 
@@ -27,7 +28,7 @@ func (c *checker) trimPod(pod *corev1.Pod) *corev1.Pod {
 		}
 	}
 	podstart.Keep(trimmed, pod)
-	if hasFinished(pod) {
+	if kubestatus.HasFinished(pod) {
 		trimmed.Status.Phase = pod.Status.Phase
 	}
 	if c.isSystemPod(pod) {

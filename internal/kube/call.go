@@ -32,8 +32,13 @@ func (c *Client) Call(ctx context.Context, method, path string, body, into any) 
 		}
 	}
 	answer := c.send(ctx, request{method: method, path: path, contentType: contentTypeOf(method, body), body: content})
+	return decode(&answer, method, path, into)
+}
+
+// decode reads a response into the object into, which may be nil.
+func decode(answer *probe.Answer, method, path string, into any) error {
 	if answer.Err != nil || answer.Code >= http.StatusMultipleChoices {
-		return newError(&answer, method, path)
+		return newError(answer, method, path)
 	}
 	if into != nil && json.Unmarshal(answer.Body, into) != nil {
 		return &Error{

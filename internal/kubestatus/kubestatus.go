@@ -4,6 +4,7 @@ package kubestatus
 
 import (
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -43,4 +44,29 @@ func PodCondition(pod *corev1.Pod, name corev1.PodConditionType) corev1.PodCondi
 		}
 	}
 	return corev1.PodCondition{}
+}
+
+// EndedWithNode is the reason that runtimes give for a container that is gone without an exit, as after a reboot.
+const EndedWithNode = "Unknown"
+
+// HasStarted is false for a container that has failed to start. The kubelet gives that a start time in 1970.
+func HasStarted(run *corev1.ContainerStateTerminated) bool { return run.StartedAt.Unix() > 0 }
+
+// HasRecovered reports whether a container runs for so long that the reason of its last exit is probably gone.
+func HasRecovered(now time.Time, container corev1.ContainerStatus) bool {
+	current := container.State.Running
+	last := container.LastTerminationState.Terminated
+	if current == nil || last == nil || last.StartedAt.IsZero() {
+		return false
+	}
+	lastRun := last.FinishedAt.Sub(last.StartedAt.Time)
+	if !HasStarted(last) {
+		lastRun = 0
+	}
+	return now.Sub(current.StartedAt.Time) > max(30*time.Second, 2*lastRun)
+}
+
+// HasFinished reports whether a pod has succeeded, or has failed for good.
+func HasFinished(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }

@@ -31,7 +31,7 @@ func TestReasons(t *testing.T) {
 	c.watch(c.Nodes, "node-2")
 	try.Must(t, c.InstallGrapevine(t.Context(), ignoreClock))
 	if *commands != "" {
-		c.followCommands(t)
+		c.followCommands(t, c.runMatching)
 		return
 	}
 	c.runMatching(t, regexp.MustCompile(""))
@@ -63,7 +63,7 @@ func (c *cluster) runMatching(t *testing.T, pattern *regexp.Regexp) {
 }
 
 // followCommands keeps the cluster running while a developer changes the agents and the scenarios.
-func (c *cluster) followCommands(t *testing.T) {
+func (c *cluster) followCommands(t *testing.T, runMatching func(*testing.T, *regexp.Regexp)) {
 	file, err := os.Open(*commands)
 	try.Must(t, err)
 	defer file.Close()
@@ -81,7 +81,7 @@ func (c *cluster) followCommands(t *testing.T) {
 		case line == "replace":
 			t.Run("replace", func(t *testing.T) { try.Must(t, c.ReplaceGrapevine(t.Context(), ignoreClock)) })
 		case line != "":
-			c.runMatching(t, pattern)
+			runMatching(t, pattern)
 		}
 		t.Log(prompt)
 	}

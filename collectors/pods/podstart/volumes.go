@@ -78,18 +78,24 @@ func (t *Tracker) readClaim(ctx context.Context, pod *corev1.Pod, name string) (
 	found, err := t.get(ctx, "/api/v1/persistentvolumes/"+v.name, &bound)
 	isSettled := found && pod.CreationTimestamp.Sub(bound.CreationTimestamp.Time) > settledAge
 	v.isProven = isSettled || bound.Annotations["pv.kubernetes.io/provisioned-by"] != ""
-	switch source := &bound.Spec; {
-	case source.CSI != nil:
-		v.storage = source.CSI.Driver
-		v.unregistered, err = t.lacksDriver(ctx, source.CSI.Driver)
-	case source.NFS != nil:
-		v.storage = source.NFS.Server
-	case source.ISCSI != nil:
-		v.storage = source.ISCSI.TargetPortal
-	default:
-		v.storage = cmp.Or(source.StorageClassName, unknownStorage)
+	v.storage = StorageOf(&bound)
+	if bound.Spec.CSI != nil {
+		v.unregistered, err = t.lacksDriver(ctx, bound.Spec.CSI.Driver)
 	}
 	return v, err
+}
+
+// StorageOf returns the driver or server of a volume, as the subject of a finding names it.
+func StorageOf(volume *corev1.PersistentVolume) string {
+	switch source := &volume.Spec; {
+	case source.CSI != nil:
+		return source.CSI.Driver
+	case source.NFS != nil:
+		return source.NFS.Server
+	case source.ISCSI != nil:
+		return source.ISCSI.TargetPortal
+	}
+	return cmp.Or(volume.Spec.StorageClassName, unknownStorage)
 }
 
 func (t *Tracker) lacksDriver(ctx context.Context, name string) (bool, error) {

@@ -1,0 +1,153 @@
+package why
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
+)
+
+// explainStart returns nil if the node has done its part in starting the containers of a pod.
+func (q *inquiry) explainStart(ctx context.Context, pod *corev1.Pod) *reason {
+	o := podstart.FindObstacle(pod, nil)
+	if o.Kind == podstart.NoObstacle {
+		return q.explainCreation(pod)
+	}
+	if o.Message == "" { // the status does not have the error
+		o = podstart.FindObstacle(pod, q.eventsOf(ctx, pod.UID))
+	}
+	r := cmp.Or(q.explainImage(pod, o), q.explainVolume(ctx, pod, o))
+	if r == nil {
+		r = q.explainSandbox(pod, o)
+	}
+	return r.with("Kubelet", o.Message)
+}
+
+// findStartFault returns why a node starts no pods, or nil.
+func (q *inquiry) findStartFault(node string) *Cause {
+	return q.agents.find(node, fault.PodStart, fault.CRI, fault.Kubelet)
+}
+
+func (q *inquiry) explainSandbox(pod *corev1.Pod, o podstart.Obstacle) *reason {
+	node := pod.Spec.NodeName
+	cause := q.findStartFault(node)
+	var r *reason
+	switch o.Kind {
+	case podstart.Ignored:
+		r = unexplained("has not been started by the kubelet of ")
+		cause = cmp.Or(cause, q.agents.find(node, fault.Lease))
+		if q.now.Sub(scheduledAt(pod)) > patience {
+			r.side = Cluster
+		}
+	case podstart.Refused:
+		r = ofCluster("was refused by the kubelet of ")
+		bypassedScheduler := kubestatus.PodCondition(pod, corev1.PodScheduled).Type == ""
+		if bypassedScheduler || pod.Status.Reason == "SysctlForbidden" {
+			r.side = Application
+			cause = nil
+		}
+	case podstart.OwnSetting:
+		r = ofApplication("has a setting with which no sandbox starts on ")
+		if cause != nil { // ordinary pods fail, too
+			r = ofCluster("cannot be set up on ")
+		}
+	case podstart.NoAddress:
+		r = ofCluster("gets no network address on ")
+	case podstart.NoNetwork:
+		r = ofCluster("gets no network on ")
+		cause = cmp.Or(cause, q.agents.find(node, fault.Overlay))
+	case podstart.NodeFails:
+		r = ofCluster("cannot be set up on ")
+	default:
+		r = unexplained("waits for volumes, a sandbox or an image on ")
+	}
+	return r.on(node).blame(cause)
+}
+
+func scheduledAt(pod *corev1.Pod) time.Time {
+	return cmp.Or(kubestatus.PodCondition(pod, corev1.PodScheduled).LastTransitionTime.Time, pod.CreationTimestamp.Time)
+}
+
+// explainImage returns nil for other obstacles.
+func (q *inquiry) explainImage(pod *corev1.Pod, o podstart.Obstacle) *reason {
+	cannotPull := "cannot pull the image " + o.Image
+	// What other nodes know of a registry counts, too: this pod has the error itself.
+	cause := cmp.Or(q.agents.findSubject(pod.Spec.NodeName, fault.Registry, o.Server), q.agents.findSubject(anyNode, fault.Registry, o.Server))
+	switch o.Kind {
+	case podstart.Pulling:
+		return unexplained("is still pulling an image")
+	case podstart.ImageNotFound:
+		return ofApplication(cannotPull + ": the registry does not have it")
+	case podstart.ImageDenied:
+		return ofApplication(cannotPull + ": the name or the pull secret is wrong")
+	case podstart.RegistryFails:
+		return ofCluster(cannotPull + ": " + o.Server + " fails").blame(cause)
+	case podstart.RegistryUnknown:
+		return unexplained(cannotPull + ": " + o.Server + " cannot be reached").blame(cause)
+	case podstart.PullFails:
+		return unexplained(cannotPull)
+	}
+	return nil
+}
+
+// explainCreation returns nil unless a container cannot be created or started.
+func (q *inquiry) explainCreation(pod *corev1.Pod) *reason {
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		why, message := startErrorOf(&c)
+		cannotStart := "cannot start the container " + c.Name
+		switch why {
+		case "CreateContainerConfigError":
+			if !isAPIFailure(message) {
+				return ofApplication(cannotStart + ": " + quote(message))
+			}
+			return ofCluster(cannotStart+" on ").on(pod.Spec.NodeName).with("Kubelet", message)
+		case "InvalidImageName":
+			return ofApplication("has an invalid image name: "+c.Image).with("Kubelet", message)
+		case kubestatus.NeverPull:
+			return ofApplication("has imagePullPolicy Never, and the image " + c.Image + " is not on ").on(pod.Spec.NodeName)
+		case "PostStartHookError":
+			return ofApplication(cannotStart+": the postStart hook fails").with("Kubelet", message)
+		case "CreateContainerError", "RunContainerError", "StartError", "ContainerCannotRun", "ImageInspectError", "SignatureValidationFailed":
+			return q.explainRuntimeError(pod.Spec.NodeName, cannotStart, message).with("Runtime", message)
+		}
+	}
+	return nil
+}
+
+// startErrorOf returns why a container does not run. While it waits for the next attempt, the last one has the error.
+func startErrorOf(c *corev1.ContainerStatus) (reason, message string) {
+	if waiting := c.State.Waiting; waiting != nil && waiting.Reason != "CrashLoopBackOff" {
+		return waiting.Reason, waiting.Message
+	}
+	if end := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated); end != nil && c.State.Running == nil {
+		return end.Reason, end.Message
+	}
+	return "", ""
+}
+
+// isAPIFailure reports whether the kubelet could not ask for a Secret or ConfigMap.
+func isAPIFailure(message string) bool {
+	return containsAny(message, "timed out waiting", "failed to sync", "dial tcp")
+}
+
+func (q *inquiry) explainRuntimeError(node, cannotStart, message string) *reason {
+	isOfProcess := strings.Contains(message, "container process") || strings.Contains(message, "container init")
+	switch {
+	case isOfProcess && strings.Contains(message, "exec: "), strings.Contains(message, "no command specified"):
+		return ofApplication(cannotStart + ": the command cannot be run")
+	case isOfProcess && containsAny(message, "memory limit too low", "not a directory", "chdir to cwd"), strings.Contains(message, "no users found"):
+		return ofApplication(cannotStart + " with these settings")
+	}
+	return unexplained(cannotStart + " on ").on(node).blame(q.findStartFault(node))
+}
+
+func containsAny(s string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
+}
