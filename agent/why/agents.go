@@ -58,10 +58,14 @@ func (a *agents) findSubject(node string, name fault.Name, subject string) *Caus
 	return a.findFunc(node, []fault.Name{name}, func(g *diagnosis.Group) bool { return g.Subject == subject && g.Status != health.Unknown })
 }
 
+// findAny is like find, for a fault of any severity.
+func (a *agents) findAny(node string, name fault.Name) *Cause {
+	return a.findFunc(node, []fault.Name{name}, func(*diagnosis.Group) bool { return true })
+}
+
 // findFailedNode returns why a node is not ready, or nil.
 func (a *agents) findFailedNode(node string) *Cause {
-	silent := a.findFunc(node, []fault.Name{fault.Silent}, func(*diagnosis.Group) bool { return true })
-	return cmp.Or(silent, a.find(node, fault.Kubelet, fault.CRI, fault.Lease))
+	return cmp.Or(a.findAny(node, fault.Silent), a.find(node, fault.Kubelet, fault.CRI, fault.Lease))
 }
 
 func (a *agents) findFunc(node string, faults []fault.Name, counts func(*diagnosis.Group) bool) *Cause {
@@ -83,8 +87,7 @@ func (a *agents) causeOf(root *diagnosis.Group, node string) *Cause {
 	if len(root.Nodes) > 1 && slices.Contains(root.Nodes, node) {
 		for i := range a.status.Problems {
 			p := &a.status.Problems[i]
-			isOfRoot := string(cmp.Or(p.Fault, fault.Name(p.Check))) == diagnosis.FaultOfID(root.ID) && strings.HasPrefix(p.Subject, root.Subject)
-			if p.Node == node && isOfRoot {
+			if p.Node == node && belongsTo(p, root) {
 				own := &diagnosis.Group{ID: root.ID, Text: p.Summary, Details: p.Details, Nodes: []string{node}}
 				if p.Log != nil {
 					own.Log = &diagnosis.LastError{LogLine: *p.Log, Node: node}
@@ -94,6 +97,11 @@ func (a *agents) causeOf(root *diagnosis.Group, node string) *Cause {
 		}
 	}
 	return newCause(root)
+}
+
+func belongsTo(p *diagnosis.Problem, g *diagnosis.Group) bool {
+	hasSameFault := cmp.Or(string(p.Fault), p.Check) == diagnosis.FaultOfID(g.ID)
+	return hasSameFault && strings.HasPrefix(p.Subject, g.Subject) && p.Status != health.Unknown
 }
 
 func newCause(g *diagnosis.Group) *Cause {

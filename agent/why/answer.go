@@ -98,6 +98,9 @@ func (q *inquiry) answer() Answer {
 	if len(q.findings) > maxFindings {
 		q.notes = append(q.notes, "Further reasons are left out. Ask about single pods to see them.")
 	}
+	if a.Verdict == NothingFound && len(a.Findings) > 0 {
+		q.notes = append(q.notes, "What was looked at does not tell whether the application or the cluster is at fault.")
+	}
 	if s := q.agents.status; a.Verdict == NothingFound && s != nil && s.Status == health.Critical {
 		q.notes = append(q.notes, "The agents report problems that have no known link to it: see grapevine status.")
 	}

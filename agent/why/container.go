@@ -22,12 +22,20 @@ import (
 const (
 	// killMemory is how long a container that runs again is still reported for having run out of memory.
 	killMemory = 24 * time.Hour
+	// longRun is how long a container has to work until its exit is not taken for one of a series.
+	longRun = 10 * time.Minute
 	// eventDelay is how long the kubelet may hold back an event that repeats.
 	eventDelay = 10 * time.Minute
 
 	maxLogs     = 5 // that are read for one answer
 	maxLogLines = 500
 	maxLogBytes = 1 << 20
+)
+
+// The exit codes after SIGKILL and SIGTERM.
+const (
+	killed     = 137
+	terminated = 143
 )
 
 // container is one of a pod.
@@ -67,17 +75,34 @@ func (q *inquiry) explainContainers(ctx context.Context, pod *corev1.Pod, replic
 	}
 	for i := range containers {
 		if r := q.explainWait(ctx, &containers[i]); r != nil {
-			return r.blame(q.linkToNetwork(pod, replicas, ""))
+			return q.linkToNetwork(r, pod, replicas, "")
 		}
 	}
 	for i := range containers {
-		c := &containers[i]
-		end := c.LastTerminationState.Terminated
-		if end != nil && end.Reason == "OOMKilled" && q.now.Sub(end.FinishedAt.Time) < killMemory && isPodReady(pod) {
-			return q.explainMemory(c).with("Restarts", fmt.Sprintf("%d, the last one at %s", c.RestartCount, text.Time(end.FinishedAt.Time))).asRisk()
+		if r := q.explainRestart(&containers[i]); r != nil && isPodReady(pod) {
+			return r
 		}
 	}
 	return nil
+}
+
+// explainRestart returns nil unless a container that works again has lately run out of memory, or has just exited.
+func (q *inquiry) explainRestart(c *container) *reason {
+	end := c.LastTerminationState.Terminated
+	if end == nil || c.isInit {
+		return nil
+	}
+	var r *reason
+	switch age := q.now.Sub(end.FinishedAt.Time); {
+	case end.Reason == "OOMKilled" && age < killMemory:
+		r = q.explainMemory(c)
+	case age < longRun:
+		r = unexplained(fmt.Sprintf("is ready again: the container %s was restarted after the exit code %d", c.Name, end.ExitCode))
+		r.command = c.logCommand() + " --previous"
+	default:
+		return nil
+	}
+	return r.with("Restarts", fmt.Sprintf("%d, the last one at %s", c.RestartCount, text.Time(end.FinishedAt.Time))).asRisk()
 }
 
 // failedRun returns the last run of a container that has not worked since, or nil.
@@ -88,9 +113,8 @@ func (q *inquiry) failedRun(c *container) *corev1.ContainerStateTerminated {
 	}
 	hasSucceeded := end.ExitCode == 0 && c.mayBeRun
 	runsAfterReboot := c.State.Running != nil && end.Reason == kubestatus.EndedWithNode
-	// After a long run, it would take twice as long to count as recovered.
-	hasRunForLong := c.State.Running != nil && q.now.Sub(c.State.Running.StartedAt.Time) > eventDelay
-	if hasSucceeded || runsAfterReboot || hasRunForLong {
+	isSingleExit := c.State.Running != nil && end.FinishedAt.Sub(end.StartedAt.Time) > longRun
+	if hasSucceeded || runsAfterReboot || isSingleExit {
 		return nil
 	}
 	return end
@@ -105,17 +129,19 @@ func (q *inquiry) explainExit(ctx context.Context, c *container, end *corev1.Con
 	}
 	if probe := q.findFatalProbe(ctx, c, end); probe != "" {
 		r := ofApplication(fmt.Sprintf("is restarted: the container %s fails its %s probe", c.Name, strings.ToLower(probe)))
-		return r.with("Probe", q.probeError(ctx, c, probe)).blame(q.linkToNetwork(c.pod, replicas, ""))
+		return q.linkToNetwork(r.with("Probe", q.probeError(ctx, c, probe)), c.pod, replicas, "")
 	}
 	r := ofApplication(fmt.Sprintf("crashes: the container %s exits with code %d", c.Name, end.ExitCode))
 	switch {
+	case end.ExitCode == killed: // by somebody else
+		r = unexplained(fmt.Sprintf("has lost the container %s, which was killed (exit code %d)", c.Name, killed))
 	case c.pod.Status.Phase == corev1.PodFailed:
 		r.what = fmt.Sprintf("has failed: the container %s exited with code %d", c.Name, end.ExitCode)
 	case end.ExitCode == 0:
 		r.what = "is restarted: the container " + c.Name + " exits with code 0"
 	}
 	isPrevious := c.State.Terminated == nil
-	r.command = fmt.Sprintf("kubectl -n %s logs %s -c %s", text.ShellQuote(q.Namespace), text.ShellQuote(c.pod.Name), text.ShellQuote(c.Name))
+	r.command = c.logCommand()
 	if isPrevious {
 		r.command += " --previous"
 	}
@@ -123,11 +149,11 @@ func (q *inquiry) explainExit(ctx context.Context, c *container, end *corev1.Con
 	if line != "" {
 		r.evidence = append(r.evidence, Evidence{Label: "Log", Text: line})
 	}
-	if cause := q.linkToNetwork(c.pod, replicas, line); cause != nil {
-		r.what += ", and the network fails on "
-		r.on(c.pod.Spec.NodeName).blame(cause)
-	}
-	return r
+	return q.linkToNetwork(r, c.pod, replicas, line)
+}
+
+func (c *container) logCommand() string {
+	return fmt.Sprintf("kubectl -n %s logs %s -c %s", text.ShellQuote(c.pod.Namespace), text.ShellQuote(c.pod.Name), text.ShellQuote(c.Name))
 }
 
 func (q *inquiry) explainMemory(c *container) *reason {
@@ -137,9 +163,12 @@ func (q *inquiry) explainMemory(c *container) *reason {
 	if limit.IsZero() && c.pod.Spec.Resources != nil {
 		limit = c.pod.Spec.Resources.Limits.Memory()
 	}
+	shortage := q.agents.findAny(node, fault.OutOfMemory)
 	if limit.IsZero() {
-		r := ofCluster("was killed, without a memory limit, when memory ran out on ").on(node)
-		return r.blame(q.agents.find(node, fault.OutOfMemory))
+		return ofCluster("was killed, without a memory limit, when memory ran out on ").on(node).blame(shortage)
+	}
+	if shortage != nil { // the status of the container is the same in both cases
+		return unexplained(fmt.Sprintf("was killed at the memory limit of %s, or because memory ran out on ", limit)).on(node)
 	}
 	if hasDefaultLimit(c) {
 		origin = "the default of a LimitRange"
@@ -168,7 +197,6 @@ func (q *inquiry) findFatalProbe(ctx context.Context, c *container, end *corev1.
 		return ""
 	}
 	since := end.StartedAt.Time
-	const killed, terminated = 137, 143
 	if slices.Contains([]int32{0, killed, terminated}, end.ExitCode) {
 		since = since.Add(-eventDelay)
 	}
@@ -205,7 +233,7 @@ func (q *inquiry) explainWait(ctx context.Context, c *container) *reason {
 			return nil
 		}
 		r := ofApplication("waits for the init container " + c.Name + ", which has not finished")
-		r.command = fmt.Sprintf("kubectl -n %s logs %s -c %s", text.ShellQuote(q.Namespace), text.ShellQuote(c.pod.Name), text.ShellQuote(c.Name))
+		r.command = c.logCommand()
 		return r
 	}
 	name := "Readiness"

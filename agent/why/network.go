@@ -64,19 +64,20 @@ func (q *inquiry) compareReplicas(pods []*corev1.Pod) comparison {
 	return c
 }
 
-// linkToNetwork returns the fault of the network that explains why a program fails, or nil. That its node has one is not
-// enough: its last error has to be of the network, or the same program has to work on all other nodes.
-func (q *inquiry) linkToNetwork(pod *corev1.Pod, replicas comparison, lastError string) *Cause {
+// linkToNetwork blames the network for a program that fails, if there is a link. That its node has a fault is not enough:
+// its last error has to be of the network, or the same program has to work on all other nodes.
+func (q *inquiry) linkToNetwork(r *reason, pod *corev1.Pod, replicas comparison, lastError string) *reason {
 	network := q.explainNetwork(pod)
 	elsewhere := replicas[revisionOf(pod)]
 	if network == nil || elsewhere.fails || kubestatus.HasFinished(pod) { // a finished pod may have failed before the network
-		return nil
+		return r
 	}
 	isOfNetwork := containsAny(strings.ToLower(lastError),
 		"timeout", "timed out", "no route to host", "unreachable", "name resolution", "server misbehaving", "eai_again", ":53:")
 	worksElsewhere := elsewhere.works && lastError == ""
-	if isOfNetwork || worksElsewhere {
-		return network.cause
+	if !isOfNetwork && !worksElsewhere {
+		return r
 	}
-	return nil
+	r.what += ", and the network fails on "
+	return r.on(pod.Spec.NodeName).blame(network.cause)
 }

@@ -60,8 +60,13 @@ func (q *inquiry) explainPlacement(ctx context.Context, pod *corev1.Pod) *reason
 // explainNoNode narrows the nodes down to those that a pod selects, that are large enough, and that are open to it.
 func (q *inquiry) explainNoNode(ctx context.Context, pod *corev1.Pod, message string) *reason {
 	const cannot = "cannot be scheduled"
+	const breaksRules = ": no node satisfies the rules in the pod"
 	all, isComplete := q.nodes.all(ctx)
 	if !isComplete || len(all) == 0 {
+		// A node that has failed is only counted among those with a taint.
+		if cluster.BreaksOwnRule(message) && !containsAny(message, "taint", "unschedulable") {
+			return ofApplication(cannot + breaksRules)
+		}
 		return unexplained(cannot)
 	}
 	selected := q.selectNodes(ctx, pod, all)
@@ -88,7 +93,7 @@ func (q *inquiry) explainNoNode(ctx context.Context, pod *corev1.Pod, message st
 	case cluster.LacksRoom(message):
 		return ofCluster(cannot + ": the nodes that would do are full")
 	case cluster.BreaksOwnRule(message):
-		return ofApplication(cannot + ": no node satisfies the rules in the pod")
+		return ofApplication(cannot + breaksRules)
 	}
 	return unexplained(cannot)
 }

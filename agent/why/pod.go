@@ -81,10 +81,11 @@ func (q *inquiry) explainPod(ctx context.Context, pod *corev1.Pod, replicas comp
 		return []*reason{q.explainPlacement(ctx, pod)}
 	}
 	start := q.explainStart(ctx, pod)
+	node := q.explainNode(ctx, pod.Spec.NodeName)
 	if start != nil && start.side == Application { // it would fail on any node
-		return []*reason{start}
+		return []*reason{start, node}
 	}
-	if r := cmp.Or(q.explainNode(ctx, pod.Spec.NodeName), start); r != nil {
+	if r := cmp.Or(node, start); r != nil {
 		return []*reason{r}
 	}
 	r := cmp.Or(q.explainContainers(ctx, pod, replicas), explainReadiness(pod))

@@ -32,23 +32,23 @@ type reader struct {
 	seen   []string
 	missed []Gap
 
-	nodes       resource[corev1.Node]
-	claims      resource[corev1.PersistentVolumeClaim]
-	volumes     resource[corev1.PersistentVolume]
-	classes     resource[storagev1.StorageClass]
-	attachments resource[storagev1.VolumeAttachment]
+	nodes       cache[corev1.Node]
+	claims      cache[corev1.PersistentVolumeClaim]
+	volumes     cache[corev1.PersistentVolume]
+	classes     cache[storagev1.StorageClass]
+	attachments cache[storagev1.VolumeAttachment]
 
-	events         map[types.UID][]corev1.Event
-	hasListedEvent bool // events has those of the whole namespace
+	events       map[types.UID][]corev1.Event
+	hasAllEvents bool // events has those of the whole namespace
 }
 
 func newReader(api *kube.UserClient, namespace string) *reader {
 	r := &reader{api: api, namespace: namespace, events: map[types.UID][]corev1.Event{}}
-	r.nodes = resource[corev1.Node]{reader: r, what: "nodes", path: "/api/v1/nodes"}
-	r.claims = resource[corev1.PersistentVolumeClaim]{reader: r, what: "claims", path: r.path("/api/v1", "persistentvolumeclaims")}
-	r.volumes = resource[corev1.PersistentVolume]{reader: r, what: "volumes", path: "/api/v1/persistentvolumes"}
-	r.classes = resource[storagev1.StorageClass]{reader: r, what: "storage classes", path: "/apis/storage.k8s.io/v1/storageclasses"}
-	r.attachments = resource[storagev1.VolumeAttachment]{reader: r, what: "volume attachments", path: "/apis/storage.k8s.io/v1/volumeattachments"}
+	r.nodes = cache[corev1.Node]{reader: r, what: "nodes", path: "/api/v1/nodes"}
+	r.claims = cache[corev1.PersistentVolumeClaim]{reader: r, what: "claims", path: r.path("/api/v1", "persistentvolumeclaims")}
+	r.volumes = cache[corev1.PersistentVolume]{reader: r, what: "volumes", path: "/api/v1/persistentvolumes"}
+	r.classes = cache[storagev1.StorageClass]{reader: r, what: "storage classes", path: "/apis/storage.k8s.io/v1/storageclasses"}
+	r.attachments = cache[storagev1.VolumeAttachment]{reader: r, what: "volume attachments", path: "/apis/storage.k8s.io/v1/volumeattachments"}
 	return r
 }
 
@@ -126,8 +126,8 @@ func trim[T any](object *T) metav1.Object {
 	return meta
 }
 
-// resource reads each object at most once, with a number of requests that does not grow with the number of pods.
-type resource[T any] struct {
+// cache reads each object at most once, with a number of requests that does not grow with the number of pods.
+type cache[T any] struct {
 	reader     *reader
 	what, path string
 
@@ -138,7 +138,7 @@ type resource[T any] struct {
 }
 
 // get returns nil if the object does not exist. isKnown is false if it could not be read.
-func (r *resource[T]) get(ctx context.Context, name string) (object *T, isKnown bool) {
+func (r *cache[T]) get(ctx context.Context, name string) (object *T, isKnown bool) {
 	if len(r.byName) >= maxSingleReads {
 		r.all(ctx)
 	}
@@ -161,7 +161,7 @@ func (r *resource[T]) get(ctx context.Context, name string) (object *T, isKnown 
 	return object, true
 }
 
-func (r *resource[T]) all(ctx context.Context) (objects []*T, isComplete bool) {
+func (r *cache[T]) all(ctx context.Context) (objects []*T, isComplete bool) {
 	if !r.isListed {
 		r.isListed = true
 		r.listed, r.isComplete = list(ctx, r.reader, r.what, kube.List[T, *T]{Path: r.path})
@@ -172,7 +172,7 @@ func (r *resource[T]) all(ctx context.Context) (objects []*T, isComplete bool) {
 	return r.listed, r.isComplete
 }
 
-func (r *resource[T]) keep(name string, object *T) {
+func (r *cache[T]) keep(name string, object *T) {
 	if r.byName == nil {
 		r.byName = map[string]*T{}
 	}
@@ -181,7 +181,7 @@ func (r *resource[T]) keep(name string, object *T) {
 
 // eventsOf returns the oldest first.
 func (r *reader) eventsOf(ctx context.Context, uid types.UID) []corev1.Event {
-	if _, isRead := r.events[uid]; !isRead && !r.hasListedEvent && !r.hasMissed("events") {
+	if _, isRead := r.events[uid]; !isRead && !r.hasAllEvents && !r.hasMissed("events") {
 		r.readEvents(ctx, uid)
 	}
 	events := r.events[uid]
@@ -193,7 +193,7 @@ func (r *reader) readEvents(ctx context.Context, uid types.UID) {
 	l := kube.List[corev1.Event, *corev1.Event]{Path: r.path("/api/v1", "events"), Selector: "involvedObject.uid=" + string(uid)}
 	if len(r.events) >= maxSingleReads {
 		l.Selector = ""
-		r.hasListedEvent = true
+		r.hasAllEvents = true
 	}
 	events, _ := list(ctx, r, "events", l)
 	found := map[types.UID][]corev1.Event{uid: nil}

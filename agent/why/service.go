@@ -1,6 +1,7 @@
 package why
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -54,7 +55,7 @@ func (q *inquiry) explainBackends(ctx context.Context, service *corev1.Service) 
 	pods = q.currentPods(slices.DeleteFunc(pods, kubestatus.HasFinished), 1)
 	if len(pods) == 0 {
 		if isComplete {
-			q.addOwn(ofApplication("has no pods: no running pod has the labels " + selector))
+			q.explainNoPods(ctx, labels.SelectorFromSet(service.Spec.Selector))
 		}
 		return
 	}
@@ -71,6 +72,34 @@ func (q *inquiry) explainBackends(ctx context.Context, service *corev1.Service) 
 		case len(declared) > 0: // a program may listen on a port that its pod does not declare
 			q.notes = append(q.notes, fmt.Sprintf("It sends port %d to port %s, which none of its pods declares.", port.Port, &port.TargetPort))
 		}
+	}
+}
+
+// explainNoPods asks the workload that should have created the pods of a Service, if there is one.
+func (q *inquiry) explainNoPods(ctx context.Context, selector labels.Selector) {
+	workloads := slices.Concat(
+		listWorkloads(ctx, q, "deployments", ofDeployment),
+		listWorkloads(ctx, q, "statefulsets", ofStatefulSet),
+		listWorkloads(ctx, q, "daemonsets", ofDaemonSet),
+	)
+	mayLackWorkload := len(q.missed) > 0
+	workloads = slices.DeleteFunc(workloads, func(w workload) bool { return !selector.Matches(labels.Set(w.podLabels)) })
+	if len(workloads) > 0 {
+		w := slices.MaxFunc(workloads, func(a, b workload) int { return cmp.Compare(a.wanted, b.wanted) })
+		q.explainWorkload(ctx, w)
+		for _, f := range q.findings {
+			if len(f.pods) == 0 {
+				f.what = fmt.Sprintf("has no pods: the %s %s %s", w.kind, w.Name, f.what)
+			}
+		}
+		q.working = 0
+	}
+	if !q.hasFailure() {
+		r := ofApplication("has no pods: no running pod has the labels " + selector.String())
+		if mayLackWorkload {
+			r.side = NothingFound
+		}
+		q.addOwn(r)
 	}
 }
 

@@ -25,9 +25,9 @@ func (q *inquiry) explainStart(ctx context.Context, pod *corev1.Pod) *reason {
 	}
 	r := cmp.Or(q.explainImage(pod, o), q.explainVolume(ctx, pod, o))
 	if r == nil {
-		r = q.explainSandbox(pod, o)
+		r = q.explainSandbox(ctx, pod, o)
 	}
-	return r.with("Kubelet", o.Message)
+	return r.with("Message", o.Message)
 }
 
 // findStartFault returns why a node starts no pods, or nil.
@@ -35,7 +35,7 @@ func (q *inquiry) findStartFault(node string) *Cause {
 	return q.agents.find(node, fault.PodStart, fault.CRI, fault.Kubelet)
 }
 
-func (q *inquiry) explainSandbox(pod *corev1.Pod, o podstart.Obstacle) *reason {
+func (q *inquiry) explainSandbox(ctx context.Context, pod *corev1.Pod, o podstart.Obstacle) *reason {
 	node := pod.Spec.NodeName
 	cause := q.findStartFault(node)
 	var r *reason
@@ -48,10 +48,11 @@ func (q *inquiry) explainSandbox(pod *corev1.Pod, o podstart.Obstacle) *reason {
 		}
 	case podstart.Refused:
 		r = ofCluster("was refused by the kubelet of ")
-		bypassedScheduler := kubestatus.PodCondition(pod, corev1.PodScheduled).Type == ""
-		if bypassedScheduler || pod.Status.Reason == "SysctlForbidden" {
-			r.side = Application
-			cause = nil
+		if pod.Status.Reason == "SysctlForbidden" {
+			return ofApplication("has a sysctl that is not allowed on ").on(node)
+		}
+		if q.lastEvent(ctx, pod.UID, "Scheduled").Reason == "" { // it may name its node itself, and not fit there
+			r.side = NothingFound
 		}
 	case podstart.OwnSetting:
 		r = ofApplication("has a setting with which no sandbox starts on ")
@@ -77,19 +78,24 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 
 // explainImage returns nil for other obstacles.
 func (q *inquiry) explainImage(pod *corev1.Pod, o podstart.Obstacle) *reason {
-	cannotPull := "cannot pull the image " + o.Image
-	// What other nodes know of a registry counts, too: this pod has the error itself.
-	cause := cmp.Or(q.agents.findSubject(pod.Spec.NodeName, fault.Registry, o.Server), q.agents.findSubject(anyNode, fault.Registry, o.Server))
+	cannotPull := "cannot pull the image " + quote(o.Image)
+	node := pod.Spec.NodeName
+	onNode := q.agents.findSubject(node, fault.Registry, o.Server)
+	// What other nodes know of a registry counts if it does not answer this pod either.
+	cause := cmp.Or(onNode, q.agents.findSubject(anyNode, fault.Registry, o.Server))
 	switch o.Kind {
 	case podstart.Pulling:
 		return unexplained("is still pulling an image")
 	case podstart.ImageNotFound:
 		return ofApplication(cannotPull + ": the registry does not have it")
 	case podstart.ImageDenied:
-		return ofApplication(cannotPull + ": the name or the pull secret is wrong")
+		return ofApplication(cannotPull + ": the registry denies access").blame(onNode)
 	case podstart.RegistryFails:
 		return ofCluster(cannotPull + ": " + o.Server + " fails").blame(cause)
 	case podstart.RegistryUnknown:
+		if strings.Contains(o.Message, "no such host") {
+			return ofApplication(cannotPull + ": the name of the registry is unknown").blame(cmp.Or(cause, q.agents.find(node, fault.Resolver)))
+		}
 		return unexplained(cannotPull + ": " + o.Server + " cannot be reached").blame(cause)
 	case podstart.PullFails:
 		return unexplained(cannotPull)
@@ -107,13 +113,13 @@ func (q *inquiry) explainCreation(pod *corev1.Pod) *reason {
 			if !isAPIFailure(message) {
 				return ofApplication(cannotStart + ": " + quote(message))
 			}
-			return ofCluster(cannotStart+" on ").on(pod.Spec.NodeName).with("Kubelet", message)
+			return ofCluster(cannotStart+" on ").on(pod.Spec.NodeName).with("Message", message)
 		case "InvalidImageName":
-			return ofApplication("has an invalid image name: "+c.Image).with("Kubelet", message)
+			return ofApplication("has an invalid image name: "+quote(c.Image)).with("Message", message)
 		case kubestatus.NeverPull:
-			return ofApplication("has imagePullPolicy Never, and the image " + c.Image + " is not on ").on(pod.Spec.NodeName)
+			return ofApplication("has imagePullPolicy Never, and the image " + quote(c.Image) + " is not on ").on(pod.Spec.NodeName)
 		case "PostStartHookError":
-			return ofApplication(cannotStart+": the postStart hook fails").with("Kubelet", message)
+			return ofApplication(cannotStart+": the postStart hook fails").with("Message", message)
 		case "CreateContainerError", "RunContainerError", "StartError", "ContainerCannotRun", "ImageInspectError", "SignatureValidationFailed":
 			return q.explainRuntimeError(pod.Spec.NodeName, cannotStart, message).with("Runtime", message)
 		}

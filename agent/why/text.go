@@ -55,12 +55,8 @@ func (v Verdict) furtherTitle() string {
 
 func (f *Finding) details(object Object) (lines []Evidence) {
 	if f.PodCount > 0 && object.Kind != "pod" {
-		const named = 3
-		names := text.List(f.Pods, named)
-		if f.PodCount > named {
-			names = fmt.Sprintf("%s and %d more", strings.Join(f.Pods[:named], ", "), f.PodCount-named)
-		}
-		lines = append(lines, Evidence{"Pods", names})
+		unnamed := make([]string, f.PodCount-len(f.Pods)) // they are only counted
+		lines = append(lines, Evidence{"Pods", text.List(slices.Concat(f.Pods, unnamed), 3)})
 	}
 	lines = append(lines, f.Evidence...)
 	if c := f.Cause; c != nil {

@@ -79,7 +79,7 @@ func (q *inquiry) explainUse(ctx context.Context, pod *corev1.Pod, claim *corev1
 	}
 	o := podstart.FindObstacle(pod, q.eventsOf(ctx, pod.UID))
 	if r := q.explainVolume(ctx, pod, o); r != nil && namesVolume(o, claim.Spec.VolumeName) {
-		return r.with("Kubelet", o.Message)
+		return r.with("Message", o.Message)
 	}
 	return nil
 }

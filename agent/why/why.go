@@ -6,9 +6,11 @@
 package why
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -40,9 +42,9 @@ type kind struct {
 func kinds() []kind {
 	return []kind{
 		{"pod", "po", (*inquiry).explainOnePod},
-		{"deployment", "deploy", (*inquiry).explainDeployment},
-		{"statefulset", "sts", (*inquiry).explainStatefulSet},
-		{"daemonset", "ds", (*inquiry).explainDaemonSet},
+		{"deployment", "deploy", explainerOf(ofDeployment)},
+		{"statefulset", "sts", explainerOf(ofStatefulSet)},
+		{"daemonset", "ds", explainerOf(ofDaemonSet)},
 		{"job", "job", (*inquiry).explainJob},
 		{"service", "svc", (*inquiry).explainService},
 		{"persistentvolumeclaim", "pvc", (*inquiry).explainOneClaim},
@@ -143,6 +145,9 @@ func Explain(ctx context.Context, from Sources, object Object) (Answer, error) {
 // explainOutage is for an object that cannot be read. Without the agents, the reason may as well be the user's network.
 func (q *inquiry) explainOutage(err *kube.Error) {
 	q.miss("the "+q.Kind, quote(err.Error()))
-	r := unexplained("cannot be read, because the API server " + err.Summary)
-	q.addOwn(r.blame(q.agents.find(anyNode, fault.APIServer)))
+	cause := q.agents.find(anyNode, fault.APIServer)
+	if err.Code >= http.StatusInternalServerError {
+		cause = cmp.Or(cause, q.agents.find(anyNode, fault.LostQuorum))
+	}
+	q.addOwn(unexplained("cannot be read from the API server").blame(cause))
 }

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -26,46 +24,62 @@ const failureMemory = 10 * time.Minute
 // workload is what the kinds that create pods have in common.
 type workload struct {
 	*metav1.ObjectMeta
-	selector *metav1.LabelSelector
-	wanted   int32  // pods
-	observed int64  // the generation that its controller has seen
-	refusal  string // why its pods cannot be created, if its status says so
+	kind      string
+	selector  *metav1.LabelSelector
+	podLabels map[string]string
+	wanted    int32  // pods
+	observed  int64  // the generation that its controller has seen
+	refusal   string // why its pods cannot be created, if its status says so
+	isPaused  bool   // in the middle of a rollout
 }
 
-func (q *inquiry) explainDeployment(ctx context.Context) error {
-	d, err := read[appsv1.Deployment](ctx, q, "/apis/apps/v1", "deployments")
-	if err != nil {
-		return err
+const appsGroup = "/apis/apps/v1"
+
+func ofDeployment(d *appsv1.Deployment) workload {
+	w := workload{
+		ObjectMeta: &d.ObjectMeta, kind: "deployment", selector: d.Spec.Selector, podLabels: d.Spec.Template.Labels,
+		wanted: *cmp.Or(d.Spec.Replicas, new(int32(1))), observed: d.Status.ObservedGeneration,
 	}
-	w := workload{ObjectMeta: &d.ObjectMeta, selector: d.Spec.Selector, wanted: *cmp.Or(d.Spec.Replicas, new(int32(1))), observed: d.Status.ObservedGeneration}
+	w.isPaused = d.Spec.Paused && d.Status.UpdatedReplicas < w.wanted
 	for _, c := range d.Status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure || c.Reason == "ReplicaSetCreateError" {
 			w.refusal = c.Message
 		}
 	}
-	if d.Spec.Paused && d.Status.UpdatedReplicas < w.wanted {
-		q.addOwn(ofApplication("is paused, so its rollout does not continue"))
-	}
-	q.explainWorkload(ctx, w)
-	return nil
+	return w
 }
 
-func (q *inquiry) explainStatefulSet(ctx context.Context) error {
-	s, err := read[appsv1.StatefulSet](ctx, q, "/apis/apps/v1", "statefulsets")
-	if err == nil {
-		wanted := *cmp.Or(s.Spec.Replicas, new(int32(1)))
-		q.explainWorkload(ctx, workload{ObjectMeta: &s.ObjectMeta, selector: s.Spec.Selector, wanted: wanted, observed: s.Status.ObservedGeneration})
+func ofStatefulSet(s *appsv1.StatefulSet) workload {
+	return workload{
+		ObjectMeta: &s.ObjectMeta, kind: "statefulset", selector: s.Spec.Selector, podLabels: s.Spec.Template.Labels,
+		wanted: *cmp.Or(s.Spec.Replicas, new(int32(1))), observed: s.Status.ObservedGeneration,
 	}
-	return err
 }
 
-func (q *inquiry) explainDaemonSet(ctx context.Context) error {
-	d, err := read[appsv1.DaemonSet](ctx, q, "/apis/apps/v1", "daemonsets")
-	if err == nil {
-		wanted := d.Status.DesiredNumberScheduled
-		q.explainWorkload(ctx, workload{ObjectMeta: &d.ObjectMeta, selector: d.Spec.Selector, wanted: wanted, observed: d.Status.ObservedGeneration})
+func ofDaemonSet(d *appsv1.DaemonSet) workload {
+	return workload{
+		ObjectMeta: &d.ObjectMeta, kind: "daemonset", selector: d.Spec.Selector, podLabels: d.Spec.Template.Labels,
+		wanted: d.Status.DesiredNumberScheduled, observed: d.Status.ObservedGeneration,
 	}
-	return err
+}
+
+// explainerOf returns the function that explains a kind of workload.
+func explainerOf[T any](convert func(*T) workload) func(*inquiry, context.Context) error {
+	return func(q *inquiry, ctx context.Context) error {
+		object, err := read[T](ctx, q, appsGroup, q.Kind+"s")
+		if err == nil {
+			q.explainWorkload(ctx, convert(object))
+		}
+		return err
+	}
+}
+
+func listWorkloads[T any](ctx context.Context, q *inquiry, resource string, convert func(*T) workload) (workloads []workload) {
+	objects, _ := list(ctx, q.reader, resource, kube.List[T, *T]{Path: q.path(appsGroup, resource)})
+	for _, object := range objects {
+		workloads = append(workloads, convert(object))
+	}
+	return workloads
 }
 
 // podsOf leaves out the pods of others that have the same labels.
@@ -74,7 +88,7 @@ func (q *inquiry) podsOf(ctx context.Context, w workload) (pods []*corev1.Pod, i
 	pods, isComplete = list(ctx, q.reader, "pods", kube.List[corev1.Pod, *corev1.Pod]{Path: q.path("/api/v1", "pods"), Labels: labels})
 	return slices.DeleteFunc(pods, func(pod *corev1.Pod) bool {
 		owner := cmp.Or(metav1.GetControllerOf(pod), &metav1.OwnerReference{})
-		isOfReplicaSet := q.Kind == "deployment" && owner.Name == w.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
+		isOfReplicaSet := w.kind == "deployment" && owner.Name == w.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
 		return owner.UID != w.UID && !isOfReplicaSet
 	}), isComplete
 }
@@ -110,7 +124,7 @@ func (q *inquiry) explainWorkload(ctx context.Context, w workload) {
 		q.summary = "not all of its pods were looked at"
 	}
 	lacksPods := isComplete && count(pods, isActive) < int(w.wanted)
-	if w.refusal == "" && lacksPods && q.Kind != "deployment" {
+	if w.refusal == "" && lacksPods && w.kind != "deployment" {
 		w.refusal = q.findRefusal(ctx, w)
 	}
 	isReplacing := slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return pod.DeletionTimestamp != nil })
@@ -119,7 +133,9 @@ func (q *inquiry) explainWorkload(ctx context.Context, w workload) {
 		q.addOwn(q.awaitsController("has not been handled by its controller"))
 	case w.refusal != "":
 		q.addOwn(q.explainRefusal(ctx, w.refusal))
-	case w.wanted == 0 && q.Kind == "daemonset":
+	case w.isPaused:
+		q.addOwn(ofApplication("is paused, so its rollout does not continue"))
+	case w.wanted == 0 && w.kind == "daemonset":
 		q.addOwn(ofApplication("has no pods: no node matches its nodeSelector, affinity and tolerations"))
 	case w.wanted == 0:
 		q.addOwn(ofApplication("is scaled to 0 replicas"))
@@ -176,67 +192,4 @@ func (q *inquiry) explainJob(ctx context.Context) error {
 // awaitsController is for what the controller manager should have done.
 func (q *inquiry) awaitsController(what string) *reason {
 	return unexplained(what).blame(q.agents.find(anyNode, fault.ControllerManager))
-}
-
-// findRefusal returns why the last pod of a workload could not be created, or "".
-func (q *inquiry) findRefusal(ctx context.Context, w workload) string {
-	if e := q.lastEvent(ctx, w.UID, "FailedCreate", "SuccessfulCreate"); e.Reason == "FailedCreate" {
-		return e.Message
-	}
-	return ""
-}
-
-// explainRefusal tells a rule that is applied as intended from a failure of what applies it.
-func (q *inquiry) explainRefusal(ctx context.Context, message string) *reason {
-	const cannot = "cannot create pods"
-	r := unexplained(cannot)
-	webhook := between(message, `failed calling webhook "`, `"`)
-	quota := between(message, "exceeded quota: ", ",")
-	account := between(message, `serviceaccount "`, `" not found`)
-	switch {
-	case webhook != "":
-		r = ofCluster(cannot + ": the admission webhook " + webhook + " fails").blame(q.agents.findSubject(anyNode, fault.Admission, webhook))
-	case quota != "":
-		r = q.explainQuota(ctx, quota)
-	case account == "default":
-		r = q.awaitsController(cannot + ": the namespace has no service account default")
-	case account != "":
-		r = ofApplication(cannot + ": the service account " + account + " does not exist")
-	case strings.Contains(message, "status unknown for quota"):
-		r = q.awaitsController(cannot + ": the use of a quota is not known")
-	case containsAny(message, "is forbidden: User"): // the controller itself lacks a right
-		r.side = Cluster
-	case containsAny(message, "is forbidden: ", "denied the request", "denied request", "is invalid: "):
-		r = ofApplication(cannot + ": the API server refuses them")
-	}
-	return r.with("Refusal", message)
-}
-
-// explainQuota compares the pods that a quota counts with those that exist.
-func (q *inquiry) explainQuota(ctx context.Context, name string) *reason {
-	full := ofApplication("cannot create pods: they would exceed the quota " + name)
-	var quota corev1.ResourceQuota
-	if !q.record("quotas", q.api.Get(ctx, q.path("/api/v1", "resourcequotas")+"/"+url.PathEscape(name), &quota)) {
-		return full
-	}
-	used := quota.Status.Used.Pods().Value()
-	if used == 0 || used < quota.Status.Hard.Pods().Value() {
-		return full
-	}
-	pods, isComplete := list(ctx, q.reader, "pods", kube.List[corev1.Pod, *corev1.Pod]{Path: q.path("/api/v1", "pods")})
-	// The count lags a little behind pods that are deleted.
-	if !isComplete || used <= 2*int64(len(pods))+10 {
-		return full
-	}
-	return ofCluster(fmt.Sprintf("cannot create pods: the quota %s counts %d pods, but the namespace has %d", name, used, len(pods))).
-		blame(q.agents.find(anyNode, fault.ControllerManager))
-}
-
-// between returns "" unless s has both parts.
-func between(s, before, after string) string {
-	_, rest, _ := strings.Cut(s, before)
-	if inside, _, hasEnd := strings.Cut(rest, after); hasEnd {
-		return inside
-	}
-	return ""
 }

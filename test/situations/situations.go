@@ -10,6 +10,8 @@ import (
 	"os"
 	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 )
 
 // Scene has questions about the namespace of the same name.
@@ -21,12 +23,13 @@ type Scene struct {
 // Question is one situation.
 type Question struct {
 	Ask    string // such as deployment/shop
-	Answer string // all that is printed, and "exit CODE". A * stands for any text within a line
+	Answer string // all that is printed, and "exit CODE". A * stands for any text within a line, but *** for itself
 }
 
 // Judge returns an error unless the output is the expected answer.
 func (q *Question) Judge(output string) error {
-	pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(q.Answer)), `\*`, ".*")
+	masked := regexp.QuoteMeta(mask.Hidden)
+	pattern := strings.NewReplacer(masked, masked, `\*`, ".*").Replace(regexp.QuoteMeta(strings.TrimSpace(q.Answer)))
 	if regexp.MustCompile("^" + pattern + "$").MatchString(strings.TrimSpace(output)) {
 		return nil
 	}

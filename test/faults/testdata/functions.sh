@@ -101,7 +101,7 @@ forget_pod_network() { rm /etc/cni/net.d/*; ip link delete cni0; }
 drop_pods_of() { iptables -t raw -A PREROUTING -i eth0 -s $(ip route show via $1 | cut -d ' ' -f 1) -j DROP; }
 
 # pause_image has the program /pause. With the arguments "exit 1" it fails.
-pause_image() { kubectl --namespace=default get daemonset workload --output=jsonpath='{..image}'; }
+pause_image() { kubectl get daemonset workload --output=jsonpath='{..image}'; }
 
 # pull_on NODE starts a pod with an image from a registry that has a name, and refuses connections.
 pull_on() {

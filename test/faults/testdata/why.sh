@@ -1,21 +1,20 @@
 # The scenes of why.yaml call these functions on cp-1.
 
-image=$(kubectl --namespace=default get daemonset workload --output=jsonpath="{..image}")
+image=$(pause_image)
+
+kubectl() { command kubectl --namespace="$(cat ~/namespace)" "$@"; }
 
 # begin NAMESPACE creates the namespace of a scene. Cluster DNS moves to cp-1, so that no fault of a worker affects it.
 begin() {
+	echo $1 >~/namespace
 	kubectl -n kube-system patch deployment coredns --patch='{"spec": {"template": {"spec": {"nodeName": "cp-1"}}}}'
 	kubectl -n kube-system rollout status deployment coredns
 	await 'grapevine status || [ $? = 1 ]'
 	kubectl create namespace $1
-	kubectl config set-context --current --namespace=$1
 	await 'kubectl get serviceaccount default'
 }
 
-end() {
-	kubectl config set-context --current --namespace=default
-	kubectl delete namespace $1 --wait=false
-}
+end() { kubectl delete namespace $1 --wait=false; }
 
 await() { until eval "$1" >/dev/null 2>&1; do sleep 2; done; }
 

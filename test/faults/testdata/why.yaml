@@ -43,7 +43,196 @@
     - wait: 30s
   heal: {cp-1: . ./why.sh; end applications; kubectl delete priorityclass batch; kubectl delete pv disk --wait=false}
   questions:
-    - {ask: deployment/healthy}
+    - ask: deployment/wrong-tag
+      answer: |
+        THE APPLICATION: its 3 pods cannot pull the image 10.77.0.254:5001/large:no-such-tag: the registry does not have it
+        Pods:      wrong-tag-*, wrong-tag-* and wrong-tag-*
+        Message:   failed to pull and unpack image "10.77.0.254:5001/large:no-such-tag": failed to resolve reference "10.77.0.254:5001/large:no-such-tag": 10.77.0.254:5001/large:no-such-tag: not found
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+    - ask: deployment/missing-secret
+      answer: |
+        THE APPLICATION: its pod cannot mount a volume: secret "login" not found
+        Pods:      missing-secret-*
+        Message:   MountVolume.SetUp failed for volume "data" : secret "login" not found
+
+        Looked at: the deployment, pods, events, nodes, the agents' status
+        exit 2
+    - ask: deployment/missing-variable
+      answer: |
+        THE APPLICATION: its pod cannot start the container app: configmap "settings" not found
+        Pods:      missing-variable-*
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+    - ask: deployment/no-account
+      answer: |
+        THE APPLICATION: it cannot create pods: the service account shop does not exist
+        Refusal:   pods "no-account-*" is forbidden: error looking up service account applications/shop: serviceaccount "shop" not found
+
+        Looked at: the deployment, pods, the agents' status
+        exit 2
+    - ask: deployment/over-quota
+      answer: |
+        THE APPLICATION: it cannot create further pods: they would exceed the quota batch
+        Refusal:   pods "over-quota-*" is forbidden: exceeded quota: batch, requested: pods=1, used: pods=1, limited: pods=1
+
+        Looked at: the deployment, pods, nodes, quotas, the agents' status
+        exit 1
+    - ask: deployment/too-large
+      answer: |
+        THE APPLICATION: its pod cannot be scheduled: no node is large enough for a request of 100Ti memory
+        Pods:      too-large-*
+        Scheduler: 0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 Insufficient memory.
+
+        Looked at: the deployment, pods, nodes, events, the agents' status
+        exit 2
+    - ask: deployment/wrong-node
+      answer: |
+        THE APPLICATION: its pod cannot be scheduled: no node matches the nodeSelector, the affinity and the volumes
+        Pods:      wrong-node-*
+        Scheduler: 0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match Pod's node affinity/selector.
+
+        Looked at: the deployment, pods, nodes, events, the agents' status
+        exit 2
+    - ask: deployment/wrong-command
+      answer: |
+        THE APPLICATION: its pod cannot start the container app: the command cannot be run
+        Pods:      wrong-command-*
+        Runtime:   failed to create containerd task: ... OCI runtime create failed: runc create failed: unable to start container process: exec: "/no-such-program": stat /no-such-program: no such file or directory: unknown
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+    - ask: deployment/crash
+      answer: |
+        THE APPLICATION: its pod crashes: the container app exits with code 1
+        Pods:      crash-*
+        Log:       cannot log in to postgres://shop:***@db/shop: role does not exist
+        More:      kubectl -n applications logs crash-* -c app*
+
+        Looked at: the deployment, pods, nodes, logs, the agents' status
+        exit 2
+    - ask: deployment/out-of-memory
+      answer: |
+        THE APPLICATION: its pod runs out of memory: the container app has a limit of 32Mi, which is the default of a LimitRange
+        Pods:      out-of-memory-*
+        More:      kubectl -n applications describe limitranges
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+    - ask: deployment/not-ready
+      answer: |
+        THE APPLICATION: its pod is not ready: the container app fails its readiness probe
+        Pods:      not-ready-*
+        Probe:     dial tcp 10.244.*:8080: connect: connection refused
+
+        Looked at: the deployment, pods, nodes, events, the agents' status
+        exit 2
+    - ask: deployment/not-alive
+      answer: |
+        THE APPLICATION: its pod is restarted: the container app fails its liveness probe
+        Pods:      not-alive-*
+        Probe:     dial tcp 10.244.*:8080: connect: connection refused
+
+        Looked at: the deployment, pods, nodes, events, the agents' status
+        exit 2
+    - ask: deployment/held-volume
+      answer: |
+        THE APPLICATION: its pod waits for a volume that another node holds: node-1
+        Pods:      held-volume-*
+        Message:   Multi-Attach error for volume "disk" Volume is already used by pod(s) no-driver-*
+
+        Looked at: the deployment, pods, events, volume attachments, nodes, the agents' status
+        exit 2
+    - ask: deployment/no-replicas
+      answer: |
+        THE APPLICATION: it is scaled to 0 replicas
+
+        Looked at: the deployment, pods, the agents' status
+        exit 2
+    - ask: statefulset/database
+      answer: |
+        THE APPLICATION: its pod waits for a claim that asks for the storage class fsat, which does not exist
+        Pods:      database-0
+        Claim:     wrong-class
+
+        Looked at: the statefulset, pods, claims, events, storage classes, the agents' status
+        exit 2
+    - ask: pod/database-0
+      answer: |
+        THE APPLICATION: it waits for a claim that asks for the storage class fsat, which does not exist
+        Claim:     wrong-class
+
+        Looked at: the pod, claims, events, storage classes, the agents' status
+        exit 2
+    - ask: job/failing
+      answer: |
+        THE APPLICATION: its pod has failed: the container app exited with code 3
+        Pods:      failing-*
+        Log:       Error: table orders does not exist
+        More:      kubectl -n applications logs failing-* -c app*
+
+        Looked at: the job, pods, logs, the agents' status
+        exit 2
+    - ask: service/not-ready
+      answer: |
+        THE APPLICATION: its pod is not ready: the container app fails its readiness probe
+        Pods:      not-ready-*
+        Probe:     dial tcp 10.244.*:8080: connect: connection refused
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, nodes, events, endpoints, the agents' status
+        exit 2
+    - ask: service/wrong-port
+      answer: |
+        THE APPLICATION: it sends port 80 to the port named http, which none of its pods has
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, nodes, endpoints, the agents' status
+        exit 2
+    - ask: service/wrong-selector
+      answer: |
+        THE APPLICATION: it has no pods: no running pod has the labels app=healty
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, deployments, statefulsets, daemonsets, endpoints, the agents' status
+        exit 2
+    - ask: persistentvolumeclaim/wrong-class
+      answer: |
+        THE APPLICATION: it asks for the storage class fsat, which does not exist
+
+        Looked at: the persistentvolumeclaim, events, storage classes, the agents' status
+        exit 2
+    - ask: deployment/no-driver
+      answer: |
+        THE CLUSTER: its pod needs the storage driver disk.example.com, which is not registered on node-1
+        Pods:      no-driver-*
+        Message:   MountVolume.MountDevice failed for volume "disk" : kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example.com not found in the list of registered CSI drivers
+        Cause:     volumes of disk.example.com cannot be mounted (on node-1)
+        More:      grapevine status
+
+        Looked at: the deployment, pods, events, nodes, the agents' status
+        exit 2
+    - ask: deployment/healthy
+      answer: |
+        NOTHING FOUND: its pod is ready
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 0
+    - ask: service/healthy
+      answer: |
+        NOTHING FOUND: it has 1 ready endpoint
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, nodes, endpoints, the agents' status
+        exit 0
+    - ask: job/complete
+      answer: |
+        NOTHING FOUND: it has completed
+
+        Looked at: the job, the agents' status
+        exit 0
 
 - name: nodes
   prepare:
@@ -54,24 +243,31 @@
       kubectl create service clusterip database --tcp=80
       workload DaemonSet everywhere
       image=$registry/large:no-such-tag deployment wrong-tag '' "$(on node-1)"
+      csi_claim shared
+      deployment holder "$mounts" "$(uses shared), $(on node-2)"
+      attach_volumes
+      kubectl create --filename=- <<<'{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: fast}, provisioner: disk.example.com}'
+      claim no-provisioner 'storageClassName: fast'
       kubectl rollout status statefulset/database
       kubectl rollout status daemonset/everywhere
       await_events 'no-such-tag: not found'
-  faults: [pod-addresses-leaked, cni-program-missing]
+  faults: [pod-addresses-leaked]
   inject:
+    - node-3: mv /opt/cni/bin/flannel .
     - power-off: node-2
     - cp-1: |
         . ./why.sh
-        kubectl delete deployment,service shop
         deployment no-addresses '' "$(on node-1)" 'replicas: 2'
         workload Job no-plugin '' "$(on node-3), restartPolicy: Never"
         kubectl wait node/node-2 --for=condition=Ready=Unknown --timeout=3m
+        deployment held-volume "$mounts" "$(uses shared), $(on node-3)"
         deployment pinned '' "$(on node-2)"
         await_cause pod-start
     - wait: 20s
   heal:
     - power-on: node-2
-    - cp-1: . ./why.sh; end nodes
+    - node-3: mv flannel /opt/cni/bin/
+    - cp-1: . ./why.sh; end nodes; kubectl delete storageclass/fast pv/shared --wait=false
   questions:
     - {ask: deployment/unaffected}
 
@@ -94,7 +290,57 @@
         await_events 'Back-off restarting.*'{crash,no-names}
   heal: {cp-1: . ./why.sh; end network}
   questions:
-    - {ask: deployment/unaffected}
+    - ask: deployment/running
+      answer: |
+        THE CLUSTER: its pod uses the pod network, which fails on node-3
+        Pods:      running-*
+        Cause:     pod network of node-3 is blocked by the node's firewall
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 1
+    - ask: deployment/no-names
+      answer: |
+        THE CLUSTER: its pod crashes: the container app exits with code 1, and the network fails on node-3
+        Pods:      no-names-*
+        Log:       lookup db: Temporary failure in name resolution
+        Cause:     pod network of node-3 is blocked by the node's firewall
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, logs, the agents' status
+        exit 2
+    - ask: deployment/no-kubelet
+      answer: |
+        THE CLUSTER: its pod is on a node that is not ready: node-1
+        Pods:      no-kubelet-*
+        Cause:     kubelet has failed: connection refused (on node-1)
+        Error:     failed to load kubelet config file, path: /var/lib/kubelet/config.yaml, error: failed to load Kubelet config file /var/lib/kubelet/config.yaml, error failed to decode: json: cannot unmarshal string into Go struct field KubeletConfiguration.maxPods of type int32 (in kubelet.service on node-1)
+        Changed:   /var/lib/kubelet/config.yaml on node-1 (new setting maxPods=many), * before the problem
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+    - ask: deployment/crash
+      answer: |
+        THE APPLICATION: its pod crashes: the container app exits with code 2
+        Pods:      crash-*
+        Log:       unknown flag --prot
+        More:      kubectl -n network logs crash-* -c app*
+
+        Also the cluster: its pod uses the pod network, which fails on node-3
+        Pods:      crash-*
+        Cause:     pod network of node-3 is blocked by the node's firewall
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, logs, the agents' status
+        exit 2
+    - ask: deployment/unaffected
+      answer: |
+        NOTHING FOUND: its pod is ready
+
+        The agents report problems that have no known link to it: see grapevine status.
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 0
 
 - name: registry
   prepare: {cp-1: . ./why.sh; begin registry}
@@ -103,7 +349,8 @@
     - cp-1: |
         . ./why.sh
         kubectl create deployment wrong-tag --image=$registry/large:no-such-tag
-        await_events 'no-such-tag: not found'
+        pull_on node-2
+        await_events 'no-such-tag: not found' 'connection refused'
         await_cause registry
         kubectl taint nodes node-1 node-2 node-3 maintenance=true:NoSchedule
         deployment tainted
@@ -124,14 +371,31 @@
     - wait: 30s
   heal: {cp-1: . ./why.sh; end scheduler}
   questions:
-    - {ask: deployment/unaffected}
+    - ask: deployment/unscheduled
+      answer: |
+        THE CLUSTER: its pod waits for the scheduler, which does not respond
+        Pods:      unscheduled-*
+        Cause:     lease kube-system/kube-scheduler is out of reach for kube-scheduler (on cp-1)
+        Error:     Error looking up in-cluster authentication configuration: Get "https://10.77.0.1:6444/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication": dial tcp 10.77.0.1:6444: connect: connection refused (in container kube-scheduler on cp-1)
+        Changed:   /etc/kubernetes/scheduler.conf on cp-1 (setting clusters.cluster.server changed), * before the problem
+        More:      grapevine status
+
+        Looked at: the deployment, pods, the agents' status
+        exit 2
+    - ask: deployment/unaffected
+      answer: |
+        NOTHING FOUND: its pod is ready
+
+        The agents report problems that have no known link to it: see grapevine status.
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 0
 
 - name: admission
   prepare: {cp-1: . ./why.sh; begin admission}
   faults: [webhook-wrong-ca]
   inject:
-    - cp-1: . ./why.sh; await_cause admission; stop_static_pod kube-controller-manager; await_cause controller-manager; deployment unnoticed
+    - cp-1: . ./why.sh; deployment refused; kubectl expose deployment refused --port=80; await_cause admission; stop_static_pod kube-controller-manager; await_cause controller-manager; deployment unnoticed
     - wait: 30s
   heal: {cp-1: . ./why.sh; mv /etc/kubernetes/kube-controller-manager.yaml /etc/kubernetes/manifests/; end admission}
   questions:
-    - {ask: deployment/shop}
+    - {ask: deployment/refused}
