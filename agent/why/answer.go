@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -113,6 +114,8 @@ func (q *inquiry) answer() Answer {
 // rank is lowest for what the first line should say. A risk does not explain why other pods fail.
 func (f *finding) rank() int {
 	switch {
+	case f.isRisk && f.side == NothingFound:
+		return 5
 	case f.isRisk:
 		return 4
 	case f.side == NothingFound:
@@ -153,9 +156,17 @@ func (q *inquiry) describe(f *finding) Finding {
 		described.Cause.Nodes = append(described.Cause.Nodes, clip(node))
 	}
 	for _, e := range f.cause.group.Evidence() {
-		described.Cause.Evidence = append(described.Cause.Evidence, Evidence{Label: string(e.Label), Text: clip(e.Sentence())})
+		if !slices.ContainsFunc(f.evidence, func(own Evidence) bool { return endsAlike(own.Text, e.Text) }) {
+			described.Cause.Evidence = append(described.Cause.Evidence, Evidence{Label: string(e.Label), Text: clip(e.Sentence())})
+		}
 	}
 	return described
+}
+
+// endsAlike reports whether two lines probably have the same error, whose reason is at the end.
+func endsAlike(a, b string) bool {
+	const length = 50
+	return len(a) >= length && strings.HasSuffix(b, a[len(a)-length:])
 }
 
 // sentence puts the pods before a reason.

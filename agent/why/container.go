@@ -89,7 +89,7 @@ func (q *inquiry) explainContainers(ctx context.Context, pod *corev1.Pod, replic
 // explainRestart returns nil unless a container that works again has lately run out of memory, or has just exited.
 func (q *inquiry) explainRestart(c *container) *reason {
 	end := c.LastTerminationState.Terminated
-	if end == nil || c.isInit {
+	if end == nil || c.isInit || end.Reason == kubestatus.EndedWithNode {
 		return nil
 	}
 	var r *reason

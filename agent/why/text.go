@@ -62,7 +62,7 @@ func (f *Finding) details(object Object) (lines []Evidence) {
 	if c := f.Cause; c != nil {
 		cause := c.Text
 		if slices.ContainsFunc(c.Nodes, func(node string) bool { return !strings.Contains(c.Text, node) }) {
-			cause += " (on " + text.List(c.Nodes, 3) + ")"
+			cause += " (seen on " + text.List(c.Nodes, 3) + ")"
 		}
 		lines = append(append(lines, Evidence{"Cause", cause}), c.Evidence...)
 	}

@@ -53,6 +53,9 @@ func (o *whyOptions) setObject(cmd *cobra.Command, args []string) (err error) {
 
 func (o *whyOptions) run(ctx context.Context, stdout, _ io.Writer) (int, error) {
 	config, namespace, err := o.kube.restConfig()
+	if errors.Is(err, errNoKubeconfig) { // --url is no alternative here
+		return 0, errors.New("the object is read from the API server, but no kubeconfig names a cluster: give --kubeconfig, or set $KUBECONFIG")
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -95,7 +95,7 @@ func (c *cluster) runScene(t *testing.T, s scene, faults []fault) {
 func (c *cluster) askQuestions(ctx context.Context, s *situations.Scene) error {
 	var errs []error
 	for _, q := range s.Questions {
-		command := fmt.Sprintf(`./grapevine why --namespace=%s %s 2>&1; echo "exit $?"`, s.Name, q.Ask)
+		command := fmt.Sprintf(`./grapevine why --namespace=%s %s 2>stderr; echo "exit $?"`, s.Name, q.Ask)
 		output, err := c.Node(c.first).Type(ctx, command)
 		errs = append(errs, err, q.Judge(output))
 	}

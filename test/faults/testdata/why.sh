@@ -18,7 +18,8 @@ end() { kubectl delete namespace $1 --wait=false; }
 
 await() { until eval "$1" >/dev/null 2>&1; do sleep 2; done; }
 
-await_cause() { await "curl --silent http://127.0.0.1:9797/api/v1/status | grep -E '\"id\": ?\"$1'"; }
+# await_cause ID ignores what has recovered, which the status lists after the causes.
+await_cause() { await "grapevine status -o json | sed '/^  .unexplained/,\$d' | grep '.id.: .$1'"; }
 
 await_events() { for expected in "$@"; do await "kubectl get events | grep '$expected'"; done; }
 

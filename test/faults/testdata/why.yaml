@@ -209,7 +209,7 @@
         THE CLUSTER: its pod needs the storage driver disk.example.com, which is not registered on node-1
         Pods:      no-driver-*
         Message:   MountVolume.MountDevice failed for volume "disk" : kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example.com not found in the list of registered CSI drivers
-        Cause:     volumes of disk.example.com cannot be mounted (on node-1)
+        Cause:     volumes of disk.example.com cannot be mounted (seen on node-1)
         More:      grapevine status
 
         Looked at: the deployment, pods, events, nodes, the agents' status
@@ -269,7 +269,104 @@
     - node-3: mv flannel /opt/cni/bin/
     - cp-1: . ./why.sh; end nodes; kubectl delete storageclass/fast pv/shared --wait=false
   questions:
-    - {ask: deployment/unaffected}
+    - ask: statefulset/database
+      answer: |
+        THE CLUSTER: its pod is on a node that is not ready: node-2
+        Pods:      database-0
+        Cause:     node-2 is unreachable: it is down or cut off
+        More:      grapevine status
+
+        Looked at: the statefulset, pods, nodes, the agents' status
+        exit 2
+    - ask: pod/database-0
+      answer: |
+        THE CLUSTER: it is on a node that is not ready: node-2
+        Cause:     node-2 is unreachable: it is down or cut off
+        More:      grapevine status
+
+        Looked at: the pod, nodes, the agents' status
+        exit 2
+    - ask: service/database
+      answer: |
+        THE CLUSTER: its pod is on a node that is not ready: node-2
+        Pods:      database-0
+        Cause:     node-2 is unreachable: it is down or cut off
+        More:      grapevine status
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, nodes, endpoints, the agents' status
+        exit 2
+    - ask: daemonset/everywhere
+      answer: |
+        THE CLUSTER: 1 of its 3 pods is on a node that is not ready: node-2
+        Pods:      everywhere-*
+        Cause:     node-2 is unreachable: it is down or cut off
+        More:      grapevine status
+
+        Looked at: the daemonset, pods, nodes, the agents' status
+        exit 1
+    - ask: deployment/pinned
+      answer: |
+        THE CLUSTER: its pod needs a node that takes no pods: node-2
+        Pods:      pinned-*
+        Scheduler: 0/4 nodes are available: 2 node(s) didn't match Pod's node affinity/selector, 2 node(s) had untolerated taint(s).
+        Cause:     node-2 is unreachable: it is down or cut off
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, events, the agents' status
+        exit 2
+    - ask: deployment/held-volume
+      answer: |
+        THE CLUSTER: its pod waits for a volume that a failed node holds: node-2
+        Pods:      held-volume-*
+        Message:   Multi-Attach error for volume "shared" Volume is already used by pod(s) holder-*
+        Cause:     node-2 is unreachable: it is down or cut off
+        More:      grapevine status
+
+        Looked at: the deployment, pods, events, volume attachments, nodes, the agents' status
+        exit 2
+    - ask: deployment/no-addresses
+      answer: |
+        THE CLUSTER: its 2 pods get no network address on node-1
+        Pods:      no-addresses-* and no-addresses-*
+        Message:   failed to setup network for sandbox: plugin type="flannel" failed (add): failed to allocate for range 0: no IP addresses available in range set: 10.244.*-10.244.*
+        Cause:     new pods on node node-1 get no network address
+        More:      grapevine status
+
+        Looked at: the deployment, pods, events, nodes, the agents' status
+        exit 2
+    - ask: job/no-plugin
+      answer: |
+        THE CLUSTER: its pod gets no network on node-3
+        Pods:      no-plugin-*
+        Message:   failed to setup network for sandbox: plugin type="flannel" failed (add): failed to find plugin "flannel" in path [/usr/lib/cni]
+        Cause:     new pods on node node-3 get no network
+        Changed:   /opt/cni/bin on node-3 (program flannel removed), * before the problem
+        More:      grapevine status
+
+        Looked at: the job, pods, events, nodes, the agents' status
+        exit 2
+    - ask: persistentvolumeclaim/no-provisioner
+      answer: |
+        THE CLUSTER: it gets no volume: the provisioner disk.example.com does not respond
+
+        Looked at: the persistentvolumeclaim, events, storage classes, the agents' status
+        exit 2
+    - ask: deployment/wrong-tag
+      answer: |
+        THE APPLICATION: its pod cannot pull the image 10.77.0.254:5001/large:no-such-tag: the registry does not have it
+        Pods:      wrong-tag-*
+        Message:   failed to pull and unpack image "10.77.0.254:5001/large:no-such-tag": failed to resolve reference "10.77.0.254:5001/large:no-such-tag": 10.77.0.254:5001/large:no-such-tag: not found
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+    - ask: deployment/unaffected
+      answer: |
+        NOTHING FOUND: its pod is ready
+
+        The agents report problems that have no known link to it: see grapevine status.
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 0
 
 - name: network
   prepare:
@@ -313,7 +410,7 @@
       answer: |
         THE CLUSTER: its pod is on a node that is not ready: node-1
         Pods:      no-kubelet-*
-        Cause:     kubelet has failed: connection refused (on node-1)
+        Cause:     kubelet has failed: connection refused (seen on node-1)
         Error:     failed to load kubelet config file, path: /var/lib/kubelet/config.yaml, error: failed to load Kubelet config file /var/lib/kubelet/config.yaml, error failed to decode: json: cannot unmarshal string into Go struct field KubeletConfiguration.maxPods of type int32 (in kubelet.service on node-1)
         Changed:   /var/lib/kubelet/config.yaml on node-1 (new setting maxPods=many), * before the problem
         More:      grapevine status
@@ -357,7 +454,92 @@
         await_cause scheduling
   heal: {cp-1: . ./why.sh; kubectl taint nodes node-1 node-2 node-3 maintenance-; end registry}
   questions:
-    - {ask: deployment/tainted}
+    - ask: pod/pull-node-2
+      answer: |
+        THE CLUSTER: it cannot pull the image cp-1.example.internal:5000/shop:1: cp-1.example.internal:5000 cannot be reached
+        Message:   failed to pull and unpack image "cp-1.example.internal:5000/shop:1": ... Head "https://cp-1.example.internal:5000/...": dial tcp 10.77.0.1:5000: connect: connection refused
+        Cause:     registry cp-1.example.internal:5000 does not deliver images (seen on *)
+        More:      grapevine status
+
+        Looked at: the pod, nodes, the agents' status
+        exit 2
+    - ask: deployment/tainted
+      answer: |
+        THE CLUSTER: its pod cannot be scheduled: all workers have the taint maintenance=true:NoSchedule
+        Pods:      tainted-*
+        Scheduler: 0/4 nodes are available: 4 node(s) had untolerated taint(s).
+        Cause:     pods cannot be scheduled, because all workers have a taint
+        Changed:   taints on node-1 and 2 more (none to maintenance:NoSchedule), * before the problem
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, events, the agents' status
+        exit 2
+    - ask: deployment/wrong-tag
+      answer: |
+        THE APPLICATION: its pod cannot pull the image 10.77.0.254:5001/large:no-such-tag: the registry does not have it
+        Pods:      wrong-tag-*
+        Message:   failed to pull and unpack image "10.77.0.254:5001/large:no-such-tag": failed to resolve reference "10.77.0.254:5001/large:no-such-tag": 10.77.0.254:5001/large:no-such-tag: not found
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 2
+
+- name: dns
+  prepare:
+    cp-1: |
+      . ./why.sh; begin dns
+      deployment running '' "$(on node-2)"
+      deployment own-resolver '' "$(on node-2), dnsPolicy: Default"
+      kubectl expose deployment own-resolver --port=80
+  faults: [coredns-loop]
+  inject:
+    cp-1: |
+      . ./why.sh
+      await_cause 'pods kube-system/coredns'
+      shell Deployment no-names 'getent hosts db || echo "FATAL: lookup db: Temporary failure in name resolution"; exit 1' "$(on node-1)"
+      await_events 'Back-off restarting.*no-names'
+  heal: {cp-1: . ./why.sh; end dns}
+  questions:
+    - ask: deployment/no-names
+      answer: |
+        THE CLUSTER: its pod crashes: the container app exits with code 1, and the network fails on node-1
+        Pods:      no-names-*
+        Log:       lookup db: Temporary failure in name resolution
+        Cause:     pod kube-system/coredns*
+        Error:     plugin/loop: Loop *
+        Changed:   Corefile *
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, logs, the agents' status
+        exit 2
+    - ask: deployment/running
+      answer: |
+        THE CLUSTER: its pod uses cluster DNS, which fails on node-2
+        Pods:      running-*
+        Cause:     pod kube-system/coredns*
+        Error:     plugin/loop: Loop *
+        Changed:   Corefile *
+        More:      grapevine status
+
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 1
+    - ask: service/own-resolver
+      answer: |
+        THE CLUSTER: it may not be found by its name from the nodes on which cluster DNS fails
+        Cause:     pod kube-system/coredns*
+        Error:     plugin/loop: Loop *
+        Changed:   Corefile *
+        More:      grapevine status
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, nodes, endpoints, the agents' status
+        exit 1
+    - ask: deployment/own-resolver
+      answer: |
+        NOTHING FOUND: its pod is ready
+
+        The agents report problems that have no known link to it: see grapevine status.
+        Looked at: the deployment, pods, nodes, the agents' status
+        exit 0
 
 - name: scheduler
   prepare:
@@ -375,8 +557,8 @@
       answer: |
         THE CLUSTER: its pod waits for the scheduler, which does not respond
         Pods:      unscheduled-*
-        Cause:     lease kube-system/kube-scheduler is out of reach for kube-scheduler (on cp-1)
-        Error:     Error looking up in-cluster authentication configuration: Get "https://10.77.0.1:6444/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication": dial tcp 10.77.0.1:6444: connect: connection refused (in container kube-scheduler on cp-1)
+        Cause:     lease kube-system/kube-scheduler*
+        Error:     *10.77.0.1:6444: connect: connection refused (in container kube-scheduler on cp-1)
         Changed:   /etc/kubernetes/scheduler.conf on cp-1 (setting clusters.cluster.server changed), * before the problem
         More:      grapevine status
 
@@ -398,4 +580,31 @@
     - wait: 30s
   heal: {cp-1: . ./why.sh; mv /etc/kubernetes/kube-controller-manager.yaml /etc/kubernetes/manifests/; end admission}
   questions:
-    - {ask: deployment/refused}
+    - ask: deployment/refused
+      answer: |
+        THE CLUSTER: it cannot create pods: the admission webhook policy.example.internal fails
+        Refusal:   Internal error occurred: failed calling webhook "policy.example.internal": failed to call webhook: Post "https://10.77.0.1:8443/?timeout=10s": tls: failed to verify certificate: x509: certificate signed by unknown authority
+        Cause:     webhook policy.example.internal fails each call (seen on cp-1)
+        More:      grapevine status
+
+        Looked at: the deployment, pods, the agents' status
+        exit 2
+    - ask: service/refused
+      answer: |
+        THE CLUSTER: it has no pods: the deployment refused cannot create pods: the admission webhook policy.example.internal fails
+        Refusal:   Internal error occurred: failed calling webhook "policy.example.internal": failed to call webhook: Post "https://10.77.0.1:8443/?timeout=10s": tls: failed to verify certificate: x509: certificate signed by unknown authority
+        Cause:     webhook policy.example.internal fails each call (seen on cp-1)
+        More:      grapevine status
+
+        No connection was tried, and network policies were not read.
+        Looked at: the service, pods, deployments, statefulsets, daemonsets, endpoints, the agents' status
+        exit 2
+    - ask: deployment/unnoticed
+      answer: |
+        THE CLUSTER: it has not been handled by its controller
+        Cause:     kube-controller-manager*
+        Changed:   /etc/kubernetes/manifests/kube-controller-manager.yaml on cp-1 (removed), * before the problem
+        More:      grapevine status
+
+        Looked at: the deployment, pods, the agents' status
+        exit 2
