@@ -158,6 +158,7 @@ func TestHelm(t *testing.T) {
 	}
 
 	expectForwardedPage(t, cluster)
+	expectAnswersOnLaptop(t, cluster)
 
 	n := cluster.Nodes[0]
 	pod := strings.TrimSpace(kubectl("-n", "kube-system", "get", "pods",
@@ -203,6 +204,8 @@ func TestHelm(t *testing.T) {
 		}
 		return nil
 	})
+
+	expectAnswerOfService(t, cluster)
 
 	// No node is without a taint, and only the Job can create the key.
 	kubectl("taint", "nodes", "--all", "dedicated=test:NoSchedule")
