@@ -6,6 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
@@ -72,7 +73,7 @@ func (q *inquiry) linkToNetwork(r *reason, pod *corev1.Pod, replicas comparison,
 	if network == nil || elsewhere.fails || kubestatus.HasFinished(pod) { // a finished pod may have failed before the network
 		return r
 	}
-	isOfNetwork := containsAny(strings.ToLower(lastError),
+	isOfNetwork := text.ContainsAny(strings.ToLower(lastError),
 		"timeout", "timed out", "no route to host", "unreachable", "name resolution", "server misbehaving", "eai_again", ":53:")
 	worksElsewhere := elsewhere.works && lastError == ""
 	if !isOfNetwork && !worksElsewhere {

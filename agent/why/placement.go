@@ -16,6 +16,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/grapevine-mesh/grapevine/collectors/cluster"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
@@ -64,7 +65,7 @@ func (q *inquiry) explainNoNode(ctx context.Context, pod *corev1.Pod, message st
 	all, isComplete := q.nodes.all(ctx)
 	if !isComplete || len(all) == 0 {
 		// A node that has failed is only counted among those with a taint.
-		if cluster.BreaksOwnRule(message) && !containsAny(message, "taint", "unschedulable") {
+		if cluster.BreaksOwnRule(message) && !text.ContainsAny(message, "taint", "unschedulable") {
 			return ofApplication(cannot + breaksRules)
 		}
 		return unexplained(cannot)
@@ -72,7 +73,7 @@ func (q *inquiry) explainNoNode(ctx context.Context, pod *corev1.Pod, message st
 	selected := q.selectNodes(ctx, pod, all)
 	large, lacking := keepLargeEnough(pod, selected)
 	open, failing, taints := sortByTaints(pod, large)
-	isSpread := containsAny(message, "anti-affinity", "topology spread") && q.pods <= len(open)+len(failing)
+	isSpread := text.ContainsAny(message, "anti-affinity", "topology spread") && q.pods <= len(open)+len(failing)
 	needsFailing := len(open) == 0 || isSpread
 	switch {
 	case q.lastEvent(ctx, pod.UID, "TriggeredScaleUp", "NotTriggerScaleUp").Reason == "TriggeredScaleUp":
@@ -91,7 +92,7 @@ func (q *inquiry) explainNoNode(ctx context.Context, pod *corev1.Pod, message st
 		}
 		return ofApplication(cannot + " without a toleration for the taint " + taints[0].ToString())
 	case cluster.LacksRoom(message):
-		return ofCluster(cannot + ": the nodes that would do are full")
+		return ofCluster(cannot + ": no suitable node has room")
 	case cluster.BreaksOwnRule(message):
 		return ofApplication(cannot + breaksRules)
 	}
@@ -122,7 +123,11 @@ func keepLargeEnough(pod *corev1.Pod, nodes []*corev1.Node) (large []*corev1.Nod
 	large = slices.Clone(nodes)
 	for _, name := range slices.Sorted(maps.Keys(requests)) {
 		request := requests[name]
-		large = slices.DeleteFunc(large, func(n *corev1.Node) bool { return request.Cmp(n.Status.Allocatable[name]) > 0 })
+		large = slices.DeleteFunc(large, func(n *corev1.Node) bool {
+			offered, isListed := n.Status.Allocatable[name]
+			hasLostDevices := isListed && offered.IsZero() && strings.Contains(string(name), "/") // their plugin has failed
+			return request.Cmp(offered) > 0 && !hasLostDevices
+		})
 		if len(large) == 0 {
 			return nil, fmt.Sprintf("%s %s", &request, name)
 		}

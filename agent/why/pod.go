@@ -49,6 +49,7 @@ func (q *inquiry) explainPods(ctx context.Context, pods []*corev1.Pod) {
 	for _, pod := range pods {
 		if ctx.Err() != nil {
 			q.miss("further pods", "the time is over")
+			q.summary = "not all of its pods were looked at"
 			break
 		}
 		reasons := slices.DeleteFunc(q.explainPod(ctx, pod, comparison), func(r *reason) bool { return r == nil })

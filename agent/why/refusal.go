@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
@@ -41,9 +42,9 @@ func (q *inquiry) explainRefusal(ctx context.Context, message string) *reason {
 		r = ofApplication(cannot + ": the service account " + account + " does not exist")
 	case strings.Contains(message, "status unknown for quota"):
 		r = q.awaitsController(cannot + ": the use of a quota is not known")
-	case containsAny(message, "is forbidden: User"): // the controller itself lacks a right
+	case text.ContainsAny(message, "is forbidden: User"): // the controller itself lacks a right
 		r.side = Cluster
-	case containsAny(message, "is forbidden: ", "denied the request", "denied request", "is invalid: "):
+	case text.ContainsAny(message, "is forbidden: ", "denied the request", "denied request", "is invalid: "):
 		r = ofApplication(cannot + ": the API server refuses them")
 	}
 	return r.with("Refusal", message)

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
@@ -55,10 +56,9 @@ func (q *inquiry) explainSandbox(ctx context.Context, pod *corev1.Pod, o podstar
 			r.side = NothingFound
 		}
 	case podstart.OwnSetting:
-		r = ofApplication("has a setting with which no sandbox starts on ")
-		if cause != nil { // ordinary pods fail, too
-			r = ofCluster("cannot be set up on ")
-		}
+		return ofApplication("has a setting with which no sandbox starts on ").on(node)
+	case podstart.UnusualPod:
+		r = unexplained("cannot be set up on ")
 	case podstart.NoAddress:
 		r = ofCluster("gets no network address on ")
 	case podstart.NoNetwork:
@@ -140,7 +140,7 @@ func startErrorOf(c *corev1.ContainerStatus) (reason, message string) {
 
 // isAPIFailure reports whether the kubelet could not ask for a Secret or ConfigMap.
 func isAPIFailure(message string) bool {
-	return containsAny(message, "timed out waiting", "failed to sync", "dial tcp")
+	return text.ContainsAny(message, "timed out waiting", "failed to sync", "dial tcp")
 }
 
 func (q *inquiry) explainRuntimeError(node, cannotStart, message string) *reason {
@@ -148,12 +148,8 @@ func (q *inquiry) explainRuntimeError(node, cannotStart, message string) *reason
 	switch {
 	case isOfProcess && strings.Contains(message, "exec: "), strings.Contains(message, "no command specified"):
 		return ofApplication(cannotStart + ": the command cannot be run")
-	case isOfProcess && containsAny(message, "memory limit too low", "not a directory", "chdir to cwd"), strings.Contains(message, "no users found"):
+	case isOfProcess && text.ContainsAny(message, "memory limit too low", "not a directory", "chdir to cwd"), strings.Contains(message, "no users found"):
 		return ofApplication(cannotStart + " with these settings")
 	}
 	return unexplained(cannotStart + " on ").on(node).blame(q.findStartFault(node))
-}
-
-func containsAny(s string, parts ...string) bool {
-	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
 }

@@ -10,6 +10,7 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
@@ -153,7 +154,7 @@ func (q *inquiry) explainProvisioning(ctx context.Context, claim *corev1.Persist
 	switch {
 	case class.Provisioner == "kubernetes.io/no-provisioner" && !waitsForPod:
 		return ofApplication("matches no free volume of the storage class " + class.Name)
-	case containsAny(failure.Message, "InvalidArgument", "OutOfRange", "DataSource"):
+	case text.ContainsAny(failure.Message, "InvalidArgument", "OutOfRange", "DataSource"):
 		return ofApplication("asks for a volume that "+class.Provisioner+" refuses").with("Event", failure.Message)
 	case failure.Message != "":
 		return ofCluster("gets no volume: the provisioner "+class.Provisioner+" fails").with("Event", failure.Message)
@@ -179,10 +180,14 @@ func (q *inquiry) explainVolume(ctx context.Context, pod *corev1.Pod, o podstart
 	case podstart.NoDriver:
 		r := ofCluster("needs the storage driver " + o.Server + ", which is not registered on ")
 		return r.on(node).blame(q.agents.findSubject(node, fault.PodStorage, o.Server))
-	case podstart.StorageFails:
-		return ofCluster("gets no volume from the storage on ").on(node).blame(q.findStorageFault(ctx, pod, o))
-	case podstart.MountFails:
-		return ofApplication("cannot mount a volume on ").on(node).blame(q.findStorageFault(ctx, pod, o))
+	case podstart.DamagedVolume:
+		return ofApplication("has a volume that cannot be mounted as it is").blame(q.findStorageFault(ctx, pod, o))
+	case podstart.StorageFails, podstart.MountFails:
+		r := unexplained("gets no volume from the storage on ")
+		if o.Kind == podstart.StorageFails && len(claimsOf(pod)) > 0 { // a server that the pod itself names may be mistyped
+			r.side = Cluster
+		}
+		return r.on(node).blame(q.findStorageFault(ctx, pod, o))
 	}
 	return nil
 }

@@ -181,6 +181,36 @@ More:      grapevine status
 
 Looked at: the deployment, pods, nodes, logs, the agents' status
 exit 2`},
+		{"a probe fails only where the network does", "network", "deploy/running", func(t *testing.T, c *replayed) {
+			c.addReplica(t, "running", "replica", "node-2")
+			edit(t, c.find("Pod", "running"), func(pod *corev1.Pod) {
+				pod.Spec.Containers[0].ReadinessProbe = &corev1.Probe{}
+				pod.Status.Conditions = nil
+				pod.Status.ContainerStatuses[0].Ready = false
+				pod.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(c.status.Time.Add(-time.Hour))
+			})
+		}, `
+THE CLUSTER: 1 of its 2 pods is not ready: the container app fails its readiness probe, and the network fails on node-3
+Pods:      running-*
+Cause:     pod network of node-3 *
+More:      grapevine status
+
+Looked at: the deployment, pods, nodes, events, the agents' status
+exit 1`},
+		{"a wrong tag stays first if its node is down", "nodes", "deploy/wrong-tag", func(t *testing.T, c *replayed) {
+			edit(t, c.find("Pod", "wrong-tag"), func(pod *corev1.Pod) { pod.Spec.NodeName = "node-2" })
+		}, `
+THE APPLICATION: its pod cannot pull the image *: the registry does not have it
+Pods:      wrong-tag-*
+Message:   *: not found
+
+Also the cluster: its pod is on a node that is not ready: node-2
+Pods:      wrong-tag-*
+Cause:     node-2 is unreachable*
+More:      grapevine status
+
+Looked at: the deployment, pods, nodes, the agents' status
+exit 2`},
 		{"a pod in the network of its node does not use the pod network", "network", "deploy/running", func(t *testing.T, c *replayed) {
 			edit(t, c.find("Pod", "running"), func(pod *corev1.Pod) { pod.Spec.HostNetwork = true })
 		}, `
@@ -217,7 +247,7 @@ exit 1`},
 				pod.Spec.Containers[0].Resources.Requests[corev1.ResourceMemory] = resource.MustParse("1Mi")
 			})
 		}, `
-THE CLUSTER: its pod cannot be scheduled: the nodes that would do are full
+THE CLUSTER: its pod cannot be scheduled: no suitable node has room
 Pods:      too-large-*
 Scheduler: *3 Insufficient memory.
 

@@ -2,10 +2,12 @@ package podstart
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
 
@@ -19,7 +21,9 @@ const (
 	Refused                      // the kubelet has not admitted it
 	Preparing                    // it waits for volumes or its sandbox, without an error
 	Pulling                      // it waits for its first image, without an error
-	OwnSetting                   // the node fails at something that only this pod asks for
+	OwnSetting                   // the error names something that this pod asks for
+	UnusualPod                   // it gets no sandbox, and asks for something that can cause that on a healthy node
+	DamagedVolume                // its file system, path or options are wrong
 	OwnVolume                    // a Secret, ConfigMap, path or service account is missing
 	HeldVolume                   // another node has its volume
 	NoDriver                     // the CSI driver is not registered on the node
@@ -83,8 +87,10 @@ func (p *waitingPod) kindOfEvent() ObstacleKind {
 		return NoAddress
 	case p.event.reason == networkNotReady:
 		return NoNetwork
-	case p.peculiarity() != ordinary:
+	case podSettingError.MatchString(message), text.ContainsAny(message, "no runtime for", "sysctl", "network-attachment-definition"):
 		return OwnSetting
+	case p.peculiarity() == ownNetwork, p.peculiarity() != ordinary && !networkError.MatchString(message):
+		return UnusualPod
 	case networkError.MatchString(message):
 		return NoNetwork
 	}
@@ -95,7 +101,7 @@ func kindOfVolumeFailure(e event) ObstacleKind {
 	switch {
 	case noServiceAccountError.MatchString(e.message):
 		return OwnVolume
-	case tokenVolumeError.MatchString(e.message):
+	case tokenVolumeError.MatchString(e.message), strings.Contains(e.message, "cache: timed out"):
 		return NodeFails
 	case ownVolumeError.MatchString(e.message) && e.reason == attachFailed:
 		return HeldVolume
@@ -103,6 +109,8 @@ func kindOfVolumeFailure(e event) ObstacleKind {
 		return OwnVolume
 	case e.reason == attachFailed, connectionError.MatchString(e.message):
 		return StorageFails
+	case text.ContainsAny(e.message, "fsck", "wrong fs type", "incorrect mount option", "reason given by server", "access denied by server"):
+		return DamagedVolume
 	}
 	return MountFails
 }
@@ -113,9 +121,9 @@ func findPullObstacle(image, message string) Obstacle {
 	switch {
 	case diskError.MatchString(message):
 		o.Kind = NodeFails
-	case failure.symptom == notFound:
+	case failure.symptom == notFound, text.ContainsAny(message, "manifest unknown", "no match for platform"):
 		o.Kind = ImageNotFound
-	case failure.symptom == loginDenied:
+	case failure.symptom == loginDenied, text.ContainsAny(message, "pull access denied", "access to the resource is denied"):
 		o.Kind = ImageDenied
 	case failure.symptom >= failedCall:
 		o.Kind = RegistryFails
