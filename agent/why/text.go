@@ -30,12 +30,12 @@ func Text(to screen.Screen, a Answer) string {
 			lines = append(lines, fmt.Sprintf("%-*s%s", textColumn, e.Label+":", to.WrapAt(e.Text, textColumn)))
 		}
 		if f.Command != "" { // it is not wrapped, so that it can be copied
-			lines = append(lines, fmt.Sprintf("%-*s%s", textColumn, "More:", f.Command))
+			lines = append(lines, fmt.Sprintf("%-*s%s", textColumn, "More:", to.Hints(f.Command)))
 		}
 	}
 	lines = append(lines, "")
 	for _, note := range a.Notes {
-		lines = append(lines, to.Wrap(note, ""))
+		lines = append(lines, to.Wrap(to.Hints(note), ""))
 	}
 	if len(a.LookedAt) > 0 {
 		lines = append(lines, to.Wrap("Looked at: "+strings.Join(a.LookedAt, ", "), "  "))
