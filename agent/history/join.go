@@ -184,7 +184,7 @@ func (a accounts) stays() (stays, decisive []Stay) {
 	hasAll := true
 	for _, e := range a {
 		wholes = append(wholes, *e.whole())
-		hasAll = hasAll && len(e.Stays) > 0 && len(e.Stays) < MaxNodes
+		hasAll = hasAll && e.hasAllStays()
 		for _, s := range e.Stays {
 			byNode[s.Node] = append(byNode[s.Node], s)
 		}
@@ -197,6 +197,12 @@ func (a accounts) stays() (stays, decisive []Stay) {
 		return stays, stays
 	}
 	return stays, joinStays(wholes)
+}
+
+// hasAllStays is false if the event has too many, or goes on without one: not every finding is on a node.
+func (e *Event) hasAllStays() bool {
+	lastsToEnd := func(s Stay) bool { return s.To.IsZero() || !e.isOngoing() }
+	return len(e.Stays) < MaxNodes && slices.ContainsFunc(e.Stays, lastsToEnd)
 }
 
 func staysDuring(stays []Stay, r Range) []Stay {

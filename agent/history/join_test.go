@@ -33,6 +33,10 @@ func TestJoin(t *testing.T) {
 		s.Vanished = true
 		return s
 	}
+	goingOn := func(e Event) Event {
+		e.To = time.Time{}
+		return e
+	}
 	account := func(recordedBy, errorText string, stays ...Stay) Event {
 		last := stays[len(stays)-1]
 		e := Event{Kind: Cause, ID: "disk", Incident: recordedBy + errorText, RecordedBy: recordedBy, Stays: stays, Unseen: last.Unseen, LastKnown: last.Unseen.since()}
@@ -71,6 +75,10 @@ func TestJoin(t *testing.T) {
 		"no node sees it now": {
 			[]Event{account("", "x", stay("a", 5, 0, 10, 0)), account("b", "x", stay("a", 5, 0, 20, 0))},
 			[]string{"5-? [a:5-] x"},
+		},
+		"it goes on without a node": {
+			[]Event{goingOn(account("", "x", stay("a", 5, 15))), account("b", "x", stay("a", 5, 15))},
+			[]string{"5- [a:5-15] x"},
 		},
 		"an old account does not reach a later stay": {
 			[]Event{account("b", "x", stay("c", 5, 0, 8, 0), stay("a", 6, 0, 8, 0)), account("", "x", stay("a", 30, 35), stay("c", 5, 40))},
@@ -126,4 +134,30 @@ func TestFetchingAgainAddsNothing(t *testing.T) {
 	if stored, err := readEvents(t.Context(), f.path, "true"); len(stored) != len(events) {
 		t.Errorf("the file has %+v, %v", stored, err)
 	}
+}
+
+// Whatever times another node sends, joining ends, and at most divides each event in two.
+func FuzzJoin(f *testing.F) {
+	f.Add([]byte{5, 30, 10, 30, 5, 30, 5, 15, 0, 0, 5, 15, 25, 0, 31, 0, 25, 0})
+	f.Add([]byte{9, 1, 7, 3, 0, 0, 0, 0, 0, 0, 9, 1})
+	begin := time.Now().Add(-time.Hour)
+	at := func(seconds byte) time.Time {
+		if seconds == 0 {
+			return time.Time{}
+		}
+		return begin.Add(time.Duration(seconds) * time.Second)
+	}
+	f.Fuzz(func(t *testing.T, times []byte) {
+		var events []Event
+		for n := range slices.Chunk(times[:len(times)/6*6], 6) {
+			e := Event{Kind: Cause, ID: "disk", Incident: "1", RecordedBy: "b", Nodes: []string{"a"}, LastKnown: at(n[2])}
+			e.Span = diagnosis.Span{From: at(n[4]), To: at(n[5])}
+			e.Stays = []Stay{{Node: "a", From: at(n[0]), To: at(n[1]), Unseen: Unseen{{From: at(n[2]), To: at(n[3])}}}}
+			e.Spans = []diagnosis.Span{e.Span}
+			events = append(events, e)
+		}
+		if joined := join(events); len(joined) > 2*len(events) {
+			t.Errorf("%d events have become %d", len(events), len(joined))
+		}
+	})
 }
