@@ -238,7 +238,8 @@ func (q *inquiry) explainWait(ctx context.Context, c *container) *reason {
 	}
 	name := "Readiness"
 	probe := c.spec.ReadinessProbe
-	if c.spec.StartupProbe != nil && (c.Started == nil || !*c.Started) {
+	hasStarted := c.Started != nil && *c.Started
+	if c.spec.StartupProbe != nil && !hasStarted {
 		name = "Startup"
 		probe = c.spec.StartupProbe
 	}

@@ -100,7 +100,8 @@ func (q *inquiry) currentPods(pods []*corev1.Pod, wanted int) []*corev1.Pod {
 		hasJustFailed := pod.Status.Phase == corev1.PodFailed && q.now.Sub(pod.CreationTimestamp.Time) < failureMemory
 		isStuck := pod.DeletionTimestamp != nil && q.isOverdue(pod)
 		mayMatter := hasJustFailed || isStuck
-		return !isActive(pod) && (hasEnough || !mayMatter)
+		isUnneeded := hasEnough || !mayMatter
+		return !isActive(pod) && isUnneeded
 	})
 }
 
