@@ -81,7 +81,7 @@ func (p *Piece) adopt(node string, asked, answered time.Time) (events []Event) {
 		if !isKnownKind || !isPast || e.End().After(answered.Add(slack)) {
 			continue
 		}
-		if e.RecordedBy == "" {
+		if !e.isFetched() {
 			e.RecordedBy = node
 		}
 		if e.Incident != "" { // it is only unique on that node

@@ -15,7 +15,8 @@ func TellsRuns(events []Event) bool {
 // nodes that have only seen the problem of another.
 func NeedsResults(q Query, summary []Event) bool {
 	isFiltered := q.Node != "" || q.Check != ""
-	return isFiltered || slices.ContainsFunc(summary, func(e Event) bool { return e.Kind == Group && e.Incident == "" })
+	isOldGroup := func(e Event) bool { return e.Kind == Group && e.Incident == "" }
+	return isFiltered || slices.ContainsFunc(summary, isOldGroup)
 }
 
 // WithResults adds to a summary the single results that are part of none of its incidents. They replace the groups of

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// answerTimeout ends a script that has a terminal, but nobody to answer.
+// answerTimeout ends the wait in an unattended script that has a terminal.
 const answerTimeout = 15 * time.Minute
 
 // confirm shows a plan, and returns nil if the user agrees. Stdin has to be a terminal.

@@ -36,8 +36,8 @@ type rememberedNode struct {
 	Web  string `json:"web"` // IP address and port
 }
 
-// Key is equal for configurations that lead to the same API server, whoever the user is. The address alone does
-// not tell: tunnels to many clusters begin at 127.0.0.1.
+// Key is equal for configurations that lead to the same API server, for all users. The address is not
+// enough: tunnels to many clusters begin at 127.0.0.1.
 func Key(config *rest.Config) string {
 	var proxy *url.URL
 	if config.Proxy != nil {
