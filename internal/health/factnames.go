@@ -85,3 +85,15 @@ const (
 	EtcdMember    FactName = "etcd-member"     // by endpoint that responds: the name of its member
 	EtcdHasLeader FactName = "etcd-has-leader" // by endpoint that responds: true or false
 )
+
+// The facts about virtual addresses. They sort last, so a node with too many facts leaves them out first.
+const (
+	VirtualHolders FactName = "virtual-holders" // see Holder
+
+	// Only the check traffic reads the others.
+	VirtualAddresses FactName = "virtual-addresses" // those of Services, separated by spaces
+	VirtualAnswers   FactName = "virtual-answers"   // by network and hardware address: the addresses for which it has answered this node
+	VirtualLinks     FactName = "virtual-links"     // by hardware address of this node: some addresses of that interface
+	VirtualPorts     FactName = "virtual-ports"     // by node that holds an address: the node port to try
+	VirtualPortTests FactName = "virtual-tests"     // by node and port that has not answered this node: whether it answers on this node
+)
