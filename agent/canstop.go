@@ -22,6 +22,7 @@ func (a *Agent) newGate() *canstop.Gate {
 		AskNode: func(ctx context.Context, node string) (canstop.State, error) {
 			return web.AskForState(ctx, a.mesh.DialNode, node)
 		},
+		VirtualAddresses: a.cfg.Paths.Optional().VirtualAddresses,
 	})
 }
 

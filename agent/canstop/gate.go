@@ -26,7 +26,7 @@ const (
 	maxAsked = 1000
 	// MaxAnswerTime is how long Gate.Ask may take: it waits for earlier requests before it makes its own.
 	MaxAnswerTime = 2*askTimeout + minAskInterval
-	// maxWitnesses is how many workers are asked about their DNS servers, and how many about members of etcd.
+	// maxWitnesses is how many workers are asked about their DNS servers, and likewise about members of etcd and virtual addresses.
 	maxWitnesses = 5
 )
 
@@ -42,6 +42,8 @@ type Config struct {
 	Checker Checker
 	View    func() clusterview.View
 	Ready   func() error // why the view is not complete yet
+	// VirtualAddresses returns the present value of that field of State; may be nil.
+	VirtualAddresses func() map[string]bool
 	// AskNode returns the OwnState of another node.
 	AskNode func(ctx context.Context, node string) (State, error)
 }
@@ -140,6 +142,7 @@ func nodesToAsk(c *Cluster, q Question) map[*Node]bool {
 		c.servesDNS,
 		func(n *Node) bool { return n.runs(fault.DNS) }, // its server may have become ready
 		func(n *Node) bool { return len(n.Etcd) > 0 },
+		func(n *Node) bool { return len(n.VirtualAddresses) > 0 },
 	} {
 		witnesses := filter(others, isWitness)
 		for _, n := range witnesses[:min(len(witnesses), maxWitnesses)] {
@@ -184,6 +187,9 @@ func (g *Gate) OwnState(ctx context.Context) (State, error) {
 		state := stateOf(&health.Snapshot{Facts: found.Facts.Sorted(), Results: found.Results})
 		regular := stateOf(&health.Snapshot{Facts: g.cfg.Checker.Facts().Sorted()})
 		state.addVanished(&regular)
+		if g.cfg.VirtualAddresses != nil {
+			state.VirtualAddresses = g.cfg.VirtualAddresses()
+		}
 		if len(found.States) > 0 {
 			state.Maintenance = string(found.States[0])
 		}

@@ -47,6 +47,7 @@ func Judge(c *Cluster, q Question) Answer {
 	j.judgeStoppingNodes()
 	j.judgeEtcd()
 	j.judgeUses()
+	j.judgeVirtualAddresses()
 	for _, component := range controlPlane {
 		j.judgeComponent(component)
 	}

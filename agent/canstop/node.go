@@ -22,6 +22,9 @@ type State struct {
 	Instances map[fault.Name]bool `json:"instances,omitempty"` // by component: whether it is ready
 	Etcd      []Member            `json:"etcd,omitempty"`      // the members that it checks
 
+	// VirtualAddresses are those that it holds or could take over. The value is true for one that is set up for the API.
+	VirtualAddresses map[string]bool `json:"virtual_addresses,omitempty"`
+
 	Maintenance   string    `json:"maintenance,omitempty"`   // such as "cordoned"
 	CordonedSince time.Time `json:"cordoned_since,omitzero"` // zero if it is not known
 	NotReady      bool      `json:"not_ready,omitempty"`     // its Node is not ready, or cannot be read
@@ -50,6 +53,12 @@ func stateOf(snapshot *health.Snapshot) (s State) {
 	}
 	for _, f := range snapshot.FactsOf(health.CordonedSince) {
 		s.CordonedSince = f.Time()
+	}
+	for _, f := range snapshot.FactsOf(health.CanHold) {
+		if s.VirtualAddresses == nil {
+			s.VirtualAddresses = map[string]bool{}
+		}
+		s.VirtualAddresses[f.Subject] = f.Bool()
 	}
 	nodeStatus := snapshot.StatusOf(health.NodeResult)
 	s.NotReady = nodeStatus == health.Critical || nodeStatus == health.Unknown

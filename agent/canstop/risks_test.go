@@ -16,6 +16,10 @@ func hasAddress(address string) func(*Node) { return func(n *Node) { n.Addresses
 
 func kubeletUses(hosts ...string) edit { return on("worker", uses(health.KubeletClient, hosts...)) }
 
+func standsBy(isOfAPI bool) func(*Node) {
+	return func(n *Node) { n.VirtualAddresses = map[string]bool{"10.0.0.100": isOfAPI} }
+}
+
 func judgeEdited(servers int, edits []edit, stop string, accept ...Risk) Answer {
 	c := newCluster(servers)
 	for _, edit := range edits {
@@ -28,6 +32,7 @@ func TestWhoIsUsed(t *testing.T) {
 	const (
 		accept  = "\nto accept this outage, add --accept=control-plane-outage"
 		cutOff  = "kubelet on worker reaches the API server only through endpoint:1, which leads to "
+		last    = "no other node is known to be able to take over 10.0.0.100, the address of the API, from "
 		unknown = "endpoint:1 must then lead to another API server, which no agent can confirm"
 	)
 	for name, test := range map[string]struct {
@@ -59,6 +64,15 @@ func TestWhoIsUsed(t *testing.T) {
 		"a host of etcd is no guess": {[]edit{on("cp-2", uses(health.EtcdClient, "10.9.9.9"))}, "cp-1", true, ""},
 		"agents of 0.3.0": {[]edit{on("cp-2 worker", func(n *Node) { n.Uses = nil }), on("cp-2", func(n *Node) { n.KubernetesName = "" })}, "cp-1", true,
 			"not checked, because no agent reports it: which addresses the programs on cp-2 and worker use to reach the control plane"},
+
+		"keepalived has a standby":  {[]edit{kubeletUses("10.0.0.100"), on("cp-1 cp-2", standsBy(false))}, "cp-1", true, unknown},
+		"it has none":               {[]edit{kubeletUses("10.0.0.100"), on("cp-1", standsBy(false))}, "cp-1", false, last + "cp-1" + accept},
+		"the standby stops, too":    {[]edit{kubeletUses("10.0.0.100"), on("cp-1 cp-2", standsBy(false))}, "cp-1 cp-2", false, last + "cp-1 and cp-2" + accept},
+		"the standby is down":       {[]edit{kubeletUses("10.0.0.100"), on("cp-1 dns-1", standsBy(false)), on("dns-1", down)}, "cp-1", false, last + "cp-1"},
+		"an address of another use": {[]edit{on("cp-1", standsBy(false))}, "cp-1", true, ""},
+		"kube-vip has no standby":   {[]edit{on("cp-1", standsBy(true))}, "cp-1", false, last + "cp-1" + accept},
+		"the standby may have 0.3.0": {[]edit{on("cp-1", standsBy(true)), on("cp-2", func(n *Node) { n.Uses = nil })}, "cp-1", true,
+			"not checked, because no agent reports it: which addresses the programs on cp-2 use to reach the control plane"},
 
 		"one member of etcd": {[]edit{on("cp-2", uses(health.EtcdClient, "10.1.0.1")), onMember("cp-1", func(m *Member) { m.Address = "10.1.0.1:2379" })}, "cp-1", false,
 			"kube-apiserver on cp-2 reaches etcd only through endpoint:1, which leads to cp-1" + accept},

@@ -16,7 +16,7 @@ var All = []*Addon{
 	awsVPC, azureCNI, netd, kindnet, multus, openVSwitch,
 	bridge, // it comes after the tunnels that lead to it
 	azureNPM, kubeNetworkPolicies, kubeRouterFirewall,
-	KubeProxy, haproxy, keepalived, kubeVIP, nginxProxy,
+	KubeProxy, haproxy, keepalived, KubeVIP, nginxProxy,
 	coreDNS, kubeDNS, nodeLocalDNS,
 	metricsServer,
 }

@@ -1,7 +1,7 @@
 package addon
 
-// kubeVIP is kube-vip, which holds the virtual address of the API servers.
-var kubeVIP = &Addon{
+// KubeVIP is kube-vip, which holds the virtual address of the API servers.
+var KubeVIP = &Addon{
 	Name:      "kube-vip",
 	Provides:  APIAccess,
 	Workloads: []string{"kube-vip", "kube-vip-ds"},

@@ -33,6 +33,7 @@ const (
 const (
 	Uses          FactName = "uses"           // by Client: a Use
 	Addresses     FactName = "addresses"      // by where they were found: addresses of this node, separated by spaces
+	CanHold       FactName = "can-hold"       // by virtual address for which keepalived or kube-vip runs: whether it is set up as that of the API
 	CordonedSince FactName = "cordoned-since" // a time; absent if the Node does not tell it, or is being removed
 )
 

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -43,7 +44,7 @@ type search struct {
 	names        *resolver
 }
 
-// Facts returns the facts health.Uses, and the address that the API server of the node advertises.
+// Facts returns the facts health.Uses and health.CanHold, and the address that the API server of the node advertises.
 func (f *Finder) Facts(ctx context.Context, files nodefiles.Files, installation distro.Installation) (facts health.Facts) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -58,6 +59,9 @@ func (f *Finder) Facts(ctx context.Context, files nodefiles.Files, installation 
 		use.Hosts = slices.Compact(slices.Sorted(slices.Values(use.Hosts)))
 		use.Hosts = use.Hosts[:min(len(use.Hosts), maxHosts)]
 		facts = append(facts, use.Fact())
+	}
+	for address, isOfAPI := range files.VirtualAddresses() {
+		facts = append(facts, health.Fact{Name: health.CanHold, Subject: address, Value: strconv.FormatBool(isOfAPI)})
 	}
 	f.resolved = s.names.resolved
 	return facts.Sorted()
