@@ -101,11 +101,11 @@ func (t *target) judgeReadiness(r *check.Report, subject *check.Subject, host st
 	}
 	switch {
 	case slices.Equal(failed, []string{"shutdown"}):
-		subject.Warning("is shutting down").Is(fault.ShutsDown)
+		subject.Warning("is shutting down").Is(fault.ShutsDown).RulesOut(fault.APIAddress)
 	case slices.ContainsFunc(failed, isEtcdCheck):
-		subject.Critical("cannot reach etcd: /readyz fails on %s", strings.Join(failed, ", ")).Blames(fault.Etcd).Is(fault.LostEtcd)
+		subject.Critical("cannot reach etcd: /readyz fails on %s", strings.Join(failed, ", ")).Blames(fault.Etcd).Is(fault.LostEtcd).RulesOut(fault.APIAddress)
 	case len(failed) > 0:
-		subject.Critical("fails its own checks: /readyz, %s", strings.Join(failed, ", ")).Is(fault.FailsChecks)
+		subject.Critical("fails its own checks: /readyz, %s", strings.Join(failed, ", ")).Is(fault.FailsChecks).RulesOut(fault.APIAddress)
 	}
 	return t.recordRequest(r, subject, host, "readyz", answer, err) && len(failed) == 0
 }
@@ -122,7 +122,7 @@ func (t *target) checkRead(ctx context.Context, r *check.Report, subject *check.
 		err = nil // the object need not exist
 	}
 	if t.recordRequest(r, subject, host, "get", &answer, err) {
-		subject.Took(answer.Took, t.thresholds.GetLatency, "took %s to read one object: %s", object)
+		subject.Took(answer.Took, t.thresholds.GetLatency, "took %s to read one object: %s", object).RulesOut(fault.APIAddress)
 	}
 }
 
@@ -135,6 +135,9 @@ func (t *target) recordRequest(r *check.Report, subject *check.Subject, host, op
 	}
 	t.reconnectAt = time.Time{}
 	finding := subject.Find(e.Status(), "%s: %s", e.Summary, e.Details).Is(e.Form)
+	if t.isLocal || answer.Err == nil {
+		finding.RulesOut(fault.APIAddress)
+	}
 	switch {
 	case e.Form == fault.NotRunning && t.isProxy: // otherwise it is the API server behind the proxy that fails
 		finding.Is(fault.Proxy)

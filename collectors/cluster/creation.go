@@ -32,7 +32,8 @@ type incomplete struct {
 
 // broken returns the fault that follows from the lack.
 func (w *incomplete) broken() fault.Name {
-	if w.missing <= 0 && w.available > 0 { // the other replicas of a Deployment do the work
+	isAnyPodEnough := w.missing <= 0 || w.program.NeedsOneReplica() // as in any Deployment
+	if isAnyPodEnough && w.available > 0 {
 		return fault.Nothing
 	}
 	return fault.BrokenBy(w.program)

@@ -196,7 +196,9 @@ func (o *objects) findSystemPods(pods []waitingPod) (needed, other shortage) {
 	other.status = health.Warning
 	system := o.newSystem()
 	for _, pod := range pods {
-		isSpare := o.deployments.Kept[pod.namespace+"/"+pod.workload].available > 0
+		name := pod.namespace + "/" + pod.workload
+		hasStandby := pod.program.NeedsOneReplica() && o.daemonSets.Kept[name].available > 0
+		isSpare := o.deployments.Kept[name].available > 0 || hasStandby
 		switch {
 		case isSpare || !system.has(pod.namespace, pod.program):
 		case fault.BrokenBy(pod.program) == fault.Nothing:

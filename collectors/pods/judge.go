@@ -60,7 +60,7 @@ func (c *checker) judgePods(r *check.Report, pods []*corev1.Pod, answered time.T
 			badPod.Set(r, 1, pod.Namespace, pod.Name, problem.reason)
 			name := pod.Namespace + "/" + pod.Name
 			subject := r.About(name, "pod "+name).Breaks(c.brokenBy(pod)...)
-			if !c.isNeeded(pod) {
+			if !c.harmsCluster(pod, pods) {
 				subject.OnlyWarns()
 			}
 			finding := problem.addTo(subject)

@@ -29,30 +29,51 @@ func (c *checker) hasLabel(pod *corev1.Pod) bool {
 
 // isInstalledElsewhere reports whether a program that the cluster needs runs in a namespace of the user's choice. An
 // application with the same name, such as a team's own CoreDNS, has neither the node's network nor a system priority.
+// An add-on with an image of its own is known by that alone.
 func (c *checker) isInstalledElsewhere(pod *corev1.Pod) bool {
 	if slices.Contains(usualNamespaces, pod.Namespace) {
 		return false // the setting decides
 	}
-	isSetUpAsSystem := pod.Spec.HostNetwork || slices.Contains(systemClasses, pod.Spec.PriorityClassName)
-	return isSetUpAsSystem && fault.BrokenBy(c.programOf(pod)) != fault.Nothing
+	known := c.describe(pod)
+	if addon.OfImages(known) != addon.Unknown {
+		return true
+	}
+	if !pod.Spec.HostNetwork && !slices.Contains(systemClasses, pod.Spec.PriorityClassName) {
+		return false
+	}
+	program := addon.OfPod(known)
+	return len(program.Images) == 0 && fault.BrokenBy(program) != fault.Nothing
 }
 
 // programOf returns the add-on or core program that a system pod runs.
-func (c *checker) programOf(pod *corev1.Pod) *addon.Addon {
+func (c *checker) programOf(pod *corev1.Pod) *addon.Addon { return addon.OfPod(c.describe(pod)) }
+
+// describe returns what tells the program of a pod.
+func (c *checker) describe(pod *corev1.Pod) addon.Pod {
 	if owner := metav1.GetControllerOf(pod); owner != nil && owner.Kind == "Job" {
-		return addon.Unknown // it may be named after what it installs
+		return addon.Pod{} // it may have the name or the image of what it installs
 	}
 	_, workload, _ := strings.Cut(workloadOf(pod), "/")
 	known := addon.Pod{Name: pod.Name, Node: c.nodeName, Workload: workload, App: pod.Labels[addon.AppLabel]}
 	for i := range pod.Spec.Containers {
 		known.Args = append(known.Args, pod.Spec.Containers[i].Args...)
+		known.Images = append(known.Images, pod.Spec.Containers[i].Image)
 	}
-	return addon.OfPod(known)
+	return known
 }
 
 // isNeeded reports whether the cluster needs a system pod, or a user has said so with the label.
 func (c *checker) isNeeded(pod *corev1.Pod) bool {
-	return c.hasLabel(pod) || fault.BrokenBy(c.programOf(pod)) != fault.Nothing
+	program := c.programOf(pod)
+	return c.hasLabel(pod) || fault.BrokenBy(program) != fault.Nothing || program.NeedsOneReplica()
+}
+
+// harmsCluster reports whether the failure of one of the pods of this node is critical.
+func (c *checker) harmsCluster(pod *corev1.Pod, pods []*corev1.Pod) bool {
+	if c.programOf(pod).NeedsOneReplica() && !c.hasLabel(pod) {
+		return !c.mayHaveReadyReplica(pod, pods)
+	}
+	return c.isNeeded(pod)
 }
 
 // brokenBy returns the faults that may follow when a pod does not run. For a program that is not known, the directories
@@ -66,7 +87,7 @@ func (c *checker) brokenBy(pod *corev1.Pod) []fault.Name {
 	case program.Provides == addon.SecondaryNetworks:
 		return []fault.Name{fault.PodStart}
 	case program != addon.Unknown:
-		return []fault.Name{fault.BrokenBy(program)}
+		return fault.AllBrokenBy(program)
 	case mountsFromNode(pod, "/plugins_registry"): // where CSI drivers register with the kubelet
 		return []fault.Name{fault.PodStorage}
 	case mountsFromNode(pod, "/net.d"), mountsFromNode(pod, "/cni/bin"), administersNodeNetwork(pod):

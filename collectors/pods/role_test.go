@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
+	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/collectors/check/checktest"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -45,6 +48,13 @@ func TestSeverityFollowsFromWhatAPodProvides(t *testing.T) {
 		{"kube-system/acme-x7k2p", "DaemonSet/acme", "{hostNetwork: true, " + netAdmin + "}", "warning [overlay pod-start]"},
 		{"kube-system/ebs-x7k2p", "DaemonSet/ebs", "{volumes: [{hostPath: {path: /var/lib/kubelet/plugins_registry/}}]}", "warning [pod-storage]"},
 
+		{"kube-system/kube-vip-n1", "Node/n1", "", "warning [api-address load-balancer]"},
+		{"metallb-system/speaker-x7k2p", "DaemonSet/speaker", "", "warning [load-balancer]"},
+		{"network/lb-x7k2p", "DaemonSet/lb", "{containers: [{image: metallb/speaker}]}", "warning [load-balancer]"},
+		{"shop/edge-b7-x7k2p", "ReplicaSet/edge-b7", "{containers: [{image: ingress-nginx/controller}]}", "warning [nothing]"},
+
+		{"shop/speaker-x7k2p", "DaemonSet/speaker", "{hostNetwork: true}", "not judged"},
+		{"shop/check-x7k2p", "Job/check", "{containers: [{image: ingress-nginx/controller}]}", "not judged"},
 		{"shop/coredns-b7-x7k2p", "ReplicaSet/coredns-b7", "", "not judged"},
 		{"ingress/haproxy-x7k2p", "DaemonSet/haproxy", "{hostNetwork: true}", "not judged"},
 		{"logging/log-shipper-x7k2p", "DaemonSet/log-shipper", "{priorityClassName: system-node-critical}", "not judged"},
@@ -69,6 +79,44 @@ func TestSeverityFollowsFromWhatAPodProvides(t *testing.T) {
 			if got != test.want {
 				t.Errorf("%s %s %s: got %s, want %s", test.pod, test.spec, problem, got, test.want)
 			}
+		}
+	}
+}
+
+func TestOnlyTheLastReplicaIsCritical(t *testing.T) {
+	replica := func(name string, ready corev1.ConditionStatus, containers ...corev1.ContainerStatus) *corev1.Pod {
+		pod := newPod(ago(time.Hour), ready, containers...)
+		pod.Namespace = "shop"
+		pod.Name = name
+		pod.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "edge-b7", Controller: new(true)}}
+		pod.Spec.Containers = []corev1.Container{{Image: "ingress-nginx/controller"}}
+		return pod
+	}
+	crashed := replica("crashed", corev1.ConditionFalse, waitingContainer("CrashLoopBackOff", ""))
+	ready := []*corev1.Pod{replica("ready", corev1.ConditionTrue)}
+	c := &checker{settings: *Check.Settings().(*settings), nodeName: "n1"}
+	report := check.NewReport(time.Now)
+	c.reportReplicas(report, append(ready, crashed))
+	for name, test := range map[string]struct {
+		here      []*corev1.Pod
+		elsewhere health.Facts
+		want      health.Status
+	}{
+		"no other is ready":       {nil, nil, health.Critical},
+		"one is ready here":       {ready, nil, health.Warning},
+		"one is ready elsewhere":  {nil, report.Close(true).Facts, health.Warning},
+		"that of another team is": {nil, health.Facts{{Name: health.ReadyReplica, Subject: "blog/deployment/edge", Value: "true"}}, health.Critical},
+		"a node has no agent":     {nil, health.Facts{{Name: health.NodesWithoutAgent, Value: "1"}}, health.Warning},
+	} {
+		c.facts = func(name health.FactName) map[string]health.Facts {
+			return map[string]health.Facts{"n2": (&health.Snapshot{Facts: test.elsewhere}).FactsOf(name)}
+		}
+		run := checktest.Of(func(_ context.Context, r *check.Report) error {
+			c.judgePods(r, append(test.here, crashed), r.Now(), nil)
+			return nil
+		}, time.Minute)
+		if got := run.Run(t).Verdict("shop/crashed").Status; got != test.want {
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package system
 
 import (
 	"errors"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -34,15 +35,38 @@ func (c *checker) isCritical(unit string) bool {
 }
 
 // severityOf returns the status of needed units that have failed. On a worker, a load balancer may serve applications.
-// If the kubelet does need it, the check of the API server fails, and the warning becomes a critical cause.
+// If the kubelet does need it, the check of the API server fails, and the warning becomes a critical cause. The same
+// holds for keepalived on any node while it has a standby.
 func (c *checker) severityOf(units []string) health.Status {
 	isWorker := c.env.Files.HasKubelet() == nil && !c.env.Files.Installation().Server
 	hasDefaults := slices.Equal(c.CriticalUnits, defaultCriticalUnits)
-	areBalancers := !slices.ContainsFunc(units, func(unit string) bool { return addon.OfUnit(unit).Provides != addon.APIAccess })
-	if isWorker && hasDefaults && areBalancers {
+	harmsCluster := func(unit string) bool {
+		switch addon.OfUnit(unit).Provides {
+		case addon.APIAccess:
+			return !isWorker
+		case addon.VirtualAddress:
+			return !isWorker && !c.hasStandby()
+		}
+		return true
+	}
+	if hasDefaults && !slices.ContainsFunc(units, harmsCluster) {
 		return health.Warning
 	}
 	return health.Critical
+}
+
+// hasStandby reports whether other nodes can hold all addresses that keepalived has on this one.
+func (c *checker) hasStandby() bool {
+	lacking := c.env.Files.KeepalivedAddresses()
+	if c.env.Facts == nil || len(lacking) == 0 {
+		return false
+	}
+	for node, facts := range c.env.Facts(health.CanHold) {
+		lacking = slices.DeleteFunc(lacking, func(address netip.Addr) bool {
+			return node != c.env.Node && facts.About(address.String()).Subject != ""
+		})
+	}
+	return len(lacking) == 0
 }
 
 // unneededUnits returns the units of other ways to run Kubernetes than that of this node. They may be

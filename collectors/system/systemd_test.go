@@ -239,3 +239,34 @@ func TestLoadBalancerOfAWorkerIsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestKeepalivedWithAStandbyIsAWarning(t *testing.T) {
+	files := map[string]string{
+		kubeletConf: "x",
+		"root/etc/kubernetes/controller-manager.conf": "x",
+		"root/etc/keepalived/keepalived.conf":         "virtual_ipaddress {\n10.0.0.100\n}",
+	}
+	for name, c := range map[string]struct {
+		isOwn   bool
+		address string
+		want    health.Status
+	}{
+		"a standby":              {false, "10.0.0.100", health.Warning},
+		"one for another":        {false, "10.0.0.200", health.Critical},
+		"its own, outdated fact": {true, "10.0.0.100", health.Critical},
+	} {
+		node := &checker{settings: settings{CriticalUnits: defaultCriticalUnits}, env: newNode(t, files)}
+		standby := "other"
+		if c.isOwn {
+			standby = node.env.Node
+		}
+		node.env.Facts = func(health.FactName) map[string]health.Facts {
+			return map[string]health.Facts{standby: {{Name: health.CanHold, Subject: c.address, Value: "false"}}}
+		}
+		report := check.NewReport(time.Now)
+		node.judgeUnits(report.About("failed units", "node test"), []brokenUnit{{"keepalived.service", false}})
+		if v := report.Close(true).Verdicts[0]; v.Status != c.want || v.Breaks[0] != fault.APIAddress {
+			t.Errorf("%s: %s, and breaks %v", name, v.Status, v.Breaks)
+		}
+	}
+}

@@ -17,6 +17,7 @@ var All = []*Addon{
 	bridge, // it comes after the tunnels that lead to it
 	azureNPM, kubeNetworkPolicies, kubeRouterFirewall,
 	KubeProxy, haproxy, keepalived, KubeVIP, nginxProxy,
+	metalLB, metalLBController, serviceLB, ingressNginx, nginxIngress, traefik, haproxyIngress, contour, kong,
 	coreDNS, kubeDNS, nodeLocalDNS,
 	metricsServer,
 }
@@ -33,6 +34,8 @@ type Addon struct {
 	StaticPods []string // that count only as static pods, because applications run the same program in workloads
 	Operators  []string // workloads without which the function goes on. They provide nothing, but their changes are hints
 	Apps       []string // values of AppLabel that identify its pods, whatever their names are
+	Images     []string // the ends of their repositories. Their pods are system pods in any namespace
+	ImageArg   string   // if applications run these images, too: the beginning of an argument that only the add-on has
 	Processes  []string // of any length; a unit of the same name counts, too
 	Units      []string // that are not named after a process, without ".service"
 	LogFiles   []string // on the node, if its containers do not log its errors
@@ -56,9 +59,13 @@ const (
 	NetworkPolicies
 	Services
 	DNS
-	DNSCache        // for the pods of one node
-	APIAccess       // the way to the API servers
-	ResourceMetrics // for kubectl top and autoscalers
+	DNSCache          // for the pods of one node
+	APIAccess         // the way to the API servers
+	VirtualAddress    // of the API servers, and perhaps of Services
+	ServiceAddresses  // of Services of type LoadBalancer
+	AddressAllocation // Services keep their addresses without it
+	Ingress           // passes traffic from outside on to pods
+	ResourceMetrics   // for kubectl top and autoscalers
 
 	Etcd
 	APIServer
@@ -68,6 +75,11 @@ const (
 	Runtime // for containers
 	Docker
 )
+
+// NeedsOneReplica reports whether any ready pod of the program stands in for the others.
+func (a *Addon) NeedsOneReplica() bool {
+	return a.Provides == VirtualAddress || a.Provides == ServiceAddresses || a.Provides == Ingress
+}
 
 // Namespaces returns the namespaces of system pods: those of Kubernetes, of all add-ons and of all installations.
 func Namespaces() []string {

@@ -107,6 +107,27 @@ func TestOfPodByOwnerAndLabel(t *testing.T) {
 	}
 }
 
+func TestOfImages(t *testing.T) {
+	for _, test := range []struct{ image, arg, want string }{
+		{"registry.example/ingress-nginx/controller:v1.11.2@sha256:d5f8", "", "ingress-nginx"},
+		{"mirror:5000/metallb/speaker", "", "metallb"},
+		{"rancher/klipper-lb:v0.4.9", "", "servicelb"},
+		{"traefik:v3.1", "--providers.kubernetesIngress=true", "traefik"},
+		{"projectcontour/contour:v1.30.0", "shutdown-manager", "contour"},
+
+		{"traefik:v3.1", "--providers.file.directory=/rules", ""},
+		{"projectcontour/contour:v1.30.0", "serve", ""},
+		{"registry.example/ingress-nginx/kube-webhook-certgen:v1.4.3", "", ""},
+		{"shop/my-haproxy-ingress", "", ""},
+		{"nginx:1.27", "", ""},
+		{"haproxy:3.0", "", ""},
+	} {
+		if got := OfImages(Pod{Images: []string{"sidecar", test.image}, Args: []string{test.arg}}).Name; got != test.want {
+			t.Errorf("%s %s is %q, want %q", test.image, test.arg, got, test.want)
+		}
+	}
+}
+
 // A name that two programs declare would hide the second one.
 func TestEachNameLeadsToItsProgram(t *testing.T) {
 	for _, a := range known {

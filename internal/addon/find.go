@@ -42,11 +42,36 @@ func OfUnit(unit string) *Addon {
 
 // OfPod returns the program of a system pod.
 func OfPod(pod Pod) *Addon {
+	if program := OfImages(pod); program != Unknown {
+		return program
+	}
 	program := ofPodName(pod)
 	if program == kubeRouter && isOnlyFirewall(pod.Args) {
 		return kubeRouterFirewall
 	}
 	return program
+}
+
+// OfImages returns the program that the images and arguments of a pod identify, whatever its name and namespace are.
+func OfImages(pod Pod) *Addon {
+	return first(func(a *Addon) bool {
+		isItsArg := func(arg string) bool { return strings.HasPrefix(strings.ToLower(arg), a.ImageArg) }
+		hasArg := a.ImageArg == "" || slices.ContainsFunc(pod.Args, isItsArg)
+		return hasArg && slices.ContainsFunc(pod.Images, a.hasImage)
+	})
+}
+
+// hasImage accepts any registry, tag and digest.
+func (a *Addon) hasImage(image string) bool {
+	repository, _, _ := strings.Cut(image, "@")
+	if tag := strings.LastIndex(repository, ":"); tag > strings.LastIndex(repository, "/") {
+		repository = repository[:tag]
+	}
+	return slices.ContainsFunc(a.Images, func(end string) bool {
+		before, hasEnd := strings.CutSuffix(repository, end)
+		isWhole := before == "" || strings.HasSuffix(before, "/")
+		return hasEnd && isWhole
+	})
 }
 
 func ofPodName(pod Pod) *Addon {

@@ -16,6 +16,7 @@ type Pod struct {
 	Workload string   // the DaemonSet, Deployment or StatefulSet that owns it
 	App      string   // the value of AppLabel
 	Args     []string // of all its containers
+	Images   []string // likewise
 }
 
 var (

@@ -16,6 +16,8 @@ var ofFunction = map[addon.Function]Name{
 	addon.DNS:               DNS,
 	addon.DNSCache:          DNS,
 	addon.APIAccess:         APIServer,
+	addon.VirtualAddress:    APIAddress,
+	addon.ServiceAddresses:  LoadBalancer,
 	addon.Etcd:              Etcd,
 	addon.APIServer:         APIServer,
 	addon.ControllerManager: ControllerManager,
@@ -53,11 +55,19 @@ func MainPart(node distro.Node, name Name, form Form) Name {
 // BrokenBy returns the fault that follows when a program does not run: Nothing if the cluster works without it.
 func BrokenBy(program *addon.Addon) Name { return cmp.Or(ofFunction[program.Provides], Nothing) }
 
+// AllBrokenBy returns BrokenBy, and what else may follow, depending on how the program is configured.
+func AllBrokenBy(program *addon.Addon) []Name {
+	if program.Provides == addon.VirtualAddress {
+		return []Name{APIAddress, LoadBalancer}
+	}
+	return []Name{BrokenBy(program)}
+}
+
 // BrokenByUnits returns the faults that follow when these units do not run: only Nothing if the cluster needs none.
 func BrokenByUnits(units []string) (broken []Name) {
 	for _, unit := range units {
-		if f := BrokenBy(addon.OfUnit(unit)); f != Nothing {
-			broken = append(broken, f)
+		if program := addon.OfUnit(unit); BrokenBy(program) != Nothing {
+			broken = append(broken, AllBrokenBy(program)...)
 		}
 	}
 	if len(broken) == 0 {

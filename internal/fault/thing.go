@@ -32,6 +32,8 @@ const (
 	NetworkPluginSetup     = Thing(Overlay)
 	ServiceProxySetup      = Thing(Service)
 	DNSSetup               = Thing(DNS)
+	VirtualAddressSetup    = Thing(APIAddress)
+	LoadBalancerSetup      = Thing(LoadBalancer)
 )
 
 // SetupOf returns the setup of the program without which a fault occurs.

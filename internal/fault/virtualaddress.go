@@ -47,7 +47,9 @@ var APIAddressKind = &Kind{
 	ClusterWide: true,
 	NeedsAction: true,
 	Reasons:     []Form{Taken},
-	ChangedBy:   []Thing{Addresses},
+	Uses:        []Use{{Fault: Silent}, {Fault: EtcdQuorum, AnyNode: true}}, // kube-vip needs the API for its election
+	BlamedLogs:  []Log{{Balancer: true, Forms: []Form{"", Flapping}}},
+	ChangedBy:   []Thing{VirtualAddressSetup},
 	Placeholder: "ADDRESS",
 	Steps: []Step{
 		{Text: "Read the log of the program that announces {subject}, such as keepalived or kube-vip, on the nodes of the control plane"},
@@ -72,7 +74,8 @@ var LoadBalancerKind = &Kind{
 	ClusterWide: true,
 	NeedsAction: true,
 	Reasons:     []Form{Taken, NoAddress, BrokenBalancer},
-	ChangedBy:   []Thing{Addresses},
+	Uses:        []Use{{Fault: Silent}},
+	ChangedBy:   []Thing{LoadBalancerSetup, VirtualAddressSetup},
 	Placeholder: "NAMESPACE/NAME",
 	Steps: []Step{
 		{On: Kubectl, Text: "See in the events of the Service which node has announced it last", Command: describeService},

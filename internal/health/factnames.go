@@ -18,6 +18,7 @@ const (
 	Installation      FactName = "installation"       // by property, such as "installer": its value
 	CertificateExpiry FactName = "certificate-expiry" // by path: a time
 	Serves            FactName = "serves"             // by component that the whole cluster needs: whether its instance on this node is ready
+	ReadyReplica      FactName = "ready-replica"      // by workload that brings traffic into the cluster: true if it has a ready pod here
 	TopUsers          FactName = "top-users"          // by resource that is short: its largest users, for people
 	BlamedLog         FactName = "blamed-log"         // by fault and subject of a problem that blames the node: a LogLine as JSON
 )

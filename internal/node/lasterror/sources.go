@@ -93,7 +93,9 @@ func (n node) readBalancers(ctx context.Context, q *question) []excerpt {
 	if q.failsHere() || !n.Installation().Server {
 		return nil
 	}
-	isBalancer := func(program *addon.Addon) bool { return program.Provides == addon.APIAccess }
+	isBalancer := func(program *addon.Addon) bool {
+		return program.Provides == addon.APIAccess || program.Provides == addon.VirtualAddress
+	}
 	logs := n.readPodsOf(isBalancer)
 	for _, program := range addon.All {
 		if isBalancer(program) {

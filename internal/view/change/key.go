@@ -97,8 +97,8 @@ func (k Key) AffectsCluster() bool {
 	switch k.Kind {
 	case Credential:
 		return k.signsTokens() || k.program() == "ca" || k.program() == "apiserver"
-	case Image, ConfigMap:
-		return addon.Named(k.program()).Provides == addon.DNS
+	case Image, ConfigMap, ProgramFile:
+		return slices.Contains([]addon.Function{addon.DNS, addon.VirtualAddress, addon.ServiceAddresses}, addon.Named(k.program()).Provides)
 	}
 	return k.Kind == Taints || k.Kind == Manifest
 }
