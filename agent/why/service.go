@@ -143,6 +143,8 @@ func (q *inquiry) explainWayIn(ctx context.Context, service *corev1.Service) {
 			q.addOwn(ofCluster("has a load balancer that cannot be set up").with("Event", event.Message))
 		case len(service.Status.LoadBalancer.Ingress) == 0:
 			q.addOwn(unexplained("has not got an address from a load balancer"))
+		default:
+			q.explainAddress(service.Namespace + "/" + service.Name)
 		}
 	}
 	if cause := q.agents.find(anyNode, fault.Service); cause != nil && service.Spec.ClusterIP != corev1.ClusterIPNone {

@@ -15,6 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/test/situations"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
@@ -61,6 +64,22 @@ func forbid(resources ...string) func(*testing.T, *replayed) {
 }
 
 func withoutAgents(_ *testing.T, c *replayed) { c.status = nil }
+
+// losesAddress gives the Service healthy a load balancer, and lets the agents report the address of a Service as lost.
+func losesAddress(name string) func(*testing.T, *replayed) {
+	return func(t *testing.T, c *replayed) {
+		edit(t, c.find("Service", "healthy"), func(service *corev1.Service) {
+			service.Spec.Type = corev1.ServiceTypeLoadBalancer
+			service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.200"}}
+		})
+		lost := health.Result{Fault: fault.LoadBalancer, Subject: "applications/" + name, Status: health.Critical, Summary: "no node holds 10.0.0.200"}
+		c.status.Problems = append(c.status.Problems, diagnosis.Problem{Result: lost})
+		c.status.Causes = append(c.status.Causes, diagnosis.Cause{Group: diagnosis.Group{
+			ID: "pods metallb-system/speaker", Text: "pod metallb-system/speaker crashes repeatedly", Nodes: []string{"node-1"},
+			Effects: []diagnosis.Group{{ID: string(fault.LoadBalancer), Status: health.Critical}},
+		}})
+	}
+}
 
 // restartedOnce lets the healthy pod have had a long run, which has ended some time ago.
 func restartedOnce(reason string, ago time.Duration) func(*testing.T, *replayed) {
@@ -109,6 +128,21 @@ More:      grapevine status
 Looked at: the deployment, pods, the agents' status
 Not looked at: nodes: you may not read them
 exit 2`},
+		{"the address of a Service is lost", "applications", "service/healthy", losesAddress("healthy"), `
+THE CLUSTER: it has an external address that does not work reliably
+Address:   no node holds 10.0.0.200
+Cause:     pod metallb-system/speaker crashes repeatedly *
+More:      grapevine status
+
+No connection was tried, and network policies were not read.
+Looked at: the service, pods, nodes, endpoints, events, the agents' status
+exit 1`},
+		{"that of another Service is", "applications", "service/healthy", losesAddress("other"), `
+NOTHING FOUND: it has 1 ready endpoint
+
+No connection was tried, and network policies were not read.
+Looked at: the service, pods, nodes, endpoints, events, the agents' status
+exit 0`},
 		{"without events no side is chosen", "applications", "deploy/missing-secret", forbid("events"), `
 NOTHING FOUND: its pod waits for volumes, a sandbox or an image on node-*
 Pods:      missing-secret-*
