@@ -10,6 +10,9 @@ import (
 // maxNodesWithAllChecks is the size of a cluster up to which a status lists all checks of each node.
 const maxNodesWithAllChecks = 40
 
+// maxHeldAddresses is how many virtual addresses a status names for each node.
+const maxHeldAddresses = 5
+
 // worstByCheck returns the worst status of each check. Of a silent node, none is OK.
 func worstByCheck(n *clusterview.Node, brief bool) map[string]health.Status {
 	if n.Snapshot == nil {

@@ -54,6 +54,7 @@ func (h *History) recordChanges(v clusterview.View) {
 		}
 	}
 	h.recordedChanges = recorded
+	h.queue = append(h.queue, h.failovers.update(&v)...)
 }
 
 // missedChanges says that a node has stopped sharing changes before they have reached this one.

@@ -54,6 +54,7 @@ type History struct {
 	pieces   chan *fetched // to be written
 	// recordedChanges has what each node has shared last; only used by Run.
 	recordedChanges map[string]sharedChanges
+	failovers       failovers // only used by Run
 	// readDamage is set when reading finds the file damaged. Writing may still succeed.
 	readDamage atomic.Bool
 	// writingSince is when the first attempt to write the current batch began; nil: there is none.

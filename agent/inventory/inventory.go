@@ -206,7 +206,9 @@ func (t *Tracker) Scan() {
 	files, missed := t.cfg.Files.Track()
 	files.Patience = pathPatience
 	found.addMachine(files, t.state.Items)
-	found.addAddresses()
+	if devices, err := readDevices(); err == nil {
+		found.addAddresses(devices, files.KeepalivedAddresses(), t.state.Items)
+	}
 	skipped := skips{}
 	t.logTooMany(found.addFiles(files, t.state.Items, skipped))
 	scanned := cmp.Or(t.state.Scanned, now)

@@ -1,9 +1,6 @@
 package inventory
 
 import (
-	"fmt"
-	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -75,37 +72,4 @@ func BootTime(files nodefiles.Files) time.Time {
 		return time.Time{}
 	}
 	return time.Unix(int64(stat.BootTime), 0).UTC()
-}
-
-// hostInterface matches the interfaces of the node itself. Those of pods and Services come and go.
-var hostInterface = regexp.MustCompile(`^(eth|en[opsxPX]|em\d|bond|team|vlan|br\d|wl|wg|tailscale|ib)`)
-
-func (found items) addAddresses() {
-	interfaces, err := net.Interfaces()
-	if err != nil {
-		return
-	}
-	settings := map[string]setting{}
-	for _, device := range interfaces {
-		if !hostInterface.MatchString(device.Name) || len(settings) > maxSettings {
-			continue
-		}
-		addresses, err := device.Addrs()
-		if err != nil {
-			return
-		}
-		for _, address := range addresses {
-			prefix, err := netip.ParsePrefix(address.String())
-			if err != nil || !prefix.Addr().IsGlobalUnicast() {
-				continue
-			}
-			if prefix.Addr().Is6() { // temporary addresses change daily
-				prefix = prefix.Masked()
-			}
-			settings[prefix.String()+" on "+device.Name] = setting{Noun: "address"}
-			mtu := fmt.Sprint(device.MTU)
-			settings["MTU of "+device.Name] = setting{Noun: "setting", Digest: mtu, Value: mtu}
-		}
-	}
-	found[change.Subject(change.Addresses, "network interfaces")] = item{Digest: digest(fmt.Sprint(settings)), Settings: settings}
 }

@@ -112,7 +112,7 @@ func (w *incidentWriter) changeEntries() (entries []timelineEntry) {
 		isNear := e.To.After(w.during.From.Add(-effectTime))
 		if isLinked {
 			linked = append(linked, e)
-		} else if isNear && nodes[e.Nodes[0]] {
+		} else if isNear && nodes[e.Nodes[0]] && e.Thing != change.Failover { // that is rather an effect
 			others = append(others, e)
 		}
 	}

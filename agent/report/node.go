@@ -31,6 +31,9 @@ func ResultsTextFor(s *diagnosis.Status, measured []Measurement, to screen.Scree
 			lines += "These are its last known results.\n"
 		}
 		w.add(essential, nil, lines)
+		if n.Holds != "" {
+			w.add(detail, nil, w.line("", "It holds "+printable(n.Holds)))
+		}
 	}
 	if len(s.Causes) > 0 {
 		w.add(essential, nil, "\n")

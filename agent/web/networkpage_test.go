@@ -3,11 +3,16 @@ package web
 import (
 	"context"
 	"net"
+	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
+	"github.com/grapevine-mesh/grapevine/agent/report"
 	"github.com/grapevine-mesh/grapevine/agent/web/webtest"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
 
@@ -45,6 +50,35 @@ func TestNetworkPage(t *testing.T) {
 			text := readPage(t, w)
 			expectText(t, text, tc.contains, tc.lacks)
 		})
+	}
+}
+
+func TestWhoHoldsVirtualAddresses(t *testing.T) {
+	holders := []health.Holder{
+		{Address: netip.MustParseAddr("10.9.0.1"), Of: health.APIAddress, Nodes: []string{"a-01"}},
+		{Address: netip.MustParseAddr("10.9.0.2"), Of: "<b>/lost"},
+	}
+	for i := range 500 {
+		holders = append(holders, health.Holder{Address: netip.AddrFrom4([4]byte{10, 1, byte(i / 256), byte(i)}), Nodes: []string{"a-01"}})
+	}
+	cfg := configFor(webtest.Cluster{Nodes: 6}, "a-01")
+	view := cfg.View
+	cfg.View = func() clusterview.View {
+		v := view()
+		v.Nodes = slices.Clone(v.Nodes)
+		judge := *v.Nodes[3].Snapshot
+		judge.Facts = slices.Concat(judge.Facts, health.HolderFacts(holders)).Sorted()
+		v.Nodes[3].Snapshot = &judge
+		return v
+	}
+	page := readPage(t, request(newHandler(cfg), "GET", "/network", "Accept", "text/html"))
+	expectText(t, page, []string{"Virtual addresses No node holds 10.9.0.2 (", "a-01 holds 10.9.0.1 (API), 10.1.0.0,", "10.1.0.9 and 490 more"}, "10.1.0.10")
+
+	all := diagnosis.Observe(cfg.View())
+	node, _ := all.OfNode("a-01")
+	const want = "It holds 10.9.0.1 (API), 10.1.0.0, 10.1.0.1, 10.1.0.2 and 497 more\n"
+	if _, got, _ := strings.Cut(report.ResultsText(&node), "\n"); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

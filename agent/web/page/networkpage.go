@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
 )
@@ -27,6 +28,9 @@ type Network struct {
 	Between   []zonePair    `json:"between"`         // the paths between zones
 	Lossy     []path        `json:"lossy"`           // the worst first
 	Paths     []path        `json:"paths,omitempty"` // all of them, if they fit into a matrix
+
+	Holders     []holderRow `json:"holders,omitempty"`      // of virtual addresses, which are in the network of the nodes
+	MoreHolders int         `json:"more_holders,omitempty"` // the nodes that are left out
 }
 
 // networkPage is a Network with what the templates need.
@@ -85,6 +89,9 @@ func NewNetwork(view *clusterview.View, pods bool) *Network {
 	}
 	if isMatrix {
 		page.Paths = paths
+	}
+	if !pods {
+		page.Holders, page.MoreHolders = holderRows(view)
 	}
 	return page
 }
@@ -164,6 +171,12 @@ func (p *networkPage) text() string {
 	b.WriteString(p.Facts + "\n")
 	for i := range p.Lossy {
 		b.WriteString(p.Lossy[i].Title() + "\n")
+	}
+	for _, row := range p.Holders {
+		b.WriteString(cmp.Or(row.Node, "No node") + " holds " + row.Addresses + "\n")
+	}
+	if p.MoreHolders > 0 {
+		b.WriteString("Left out: " + text.Plural(p.MoreHolders, "more node") + " with virtual addresses\n")
 	}
 	return b.String()
 }

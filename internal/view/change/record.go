@@ -17,6 +17,9 @@ import (
 // Unlisted is the kind of a change that stands for many others, which its name counts.
 const Unlisted Kind = "unlisted"
 
+// Failover is the kind of a move of virtual addresses. It is only in the history: no node shares it, so it is never a hint.
+const Failover Kind = "failover"
+
 // Record is a change as its node keeps and shares it.
 type Record struct {
 	Change
