@@ -28,6 +28,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/service"
 	"github.com/grapevine-mesh/grapevine/collectors/system"
 	"github.com/grapevine-mesh/grapevine/collectors/textfile"
+	"github.com/grapevine-mesh/grapevine/collectors/traffic"
 	"github.com/grapevine-mesh/grapevine/smoke"
 )
 
@@ -53,6 +54,7 @@ var list = []check.Check{
 	overlay.Check,
 	mtu.Check,
 	service.Check,
+	traffic.Check,
 	dns.Check,
 	clock.Check,
 	meshhealth.Check,

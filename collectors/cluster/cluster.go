@@ -57,7 +57,7 @@ type settings struct {
 
 // The jobs for which agents are candidates.
 const (
-	clusterJob = "cluster"
+	clusterJob = asker.ClusterJob
 	serverJob  = "own-apiserver"
 )
 

@@ -92,10 +92,10 @@ const (
 const (
 	VirtualHolders FactName = "virtual-holders" // see Holder
 
-	// Only the check traffic reads the others.
-	VirtualAddresses FactName = "virtual-addresses" // those of Services, separated by spaces
-	VirtualAnswers   FactName = "virtual-answers"   // by network and hardware address: the addresses for which it has answered this node
+	// Only the check traffic reads the others. All are lists; see ListFacts.
+	VirtualAddresses FactName = "virtual-addresses" // those of Services
+	VirtualAnswers   FactName = "virtual-answers"   // by hardware address: the addresses for which it has answered this node
 	VirtualLinks     FactName = "virtual-links"     // by hardware address of this node: some addresses of that interface
 	VirtualPorts     FactName = "virtual-ports"     // by node that holds an address: the node port to try
-	VirtualPortTests FactName = "virtual-tests"     // by node and port that has not answered this node: whether it answers on this node
+	VirtualPortTests FactName = "virtual-tests"     // by node: the port that was tried, and the outcome
 )

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -88,4 +89,33 @@ func (s *Snapshot) StatusOf(name FactName) Status {
 		}
 	}
 	return OK
+}
+
+// maxListBytes is less than frames allow for a value.
+const maxListBytes = 1000
+
+// ListFacts returns a set of words as facts that ListsOf reads. A long one is divided: further facts have a tab and
+// a number after their subject. An empty one is a fact, too.
+func ListFacts(name FactName, subject string, words []string) Facts {
+	facts := Facts{{Name: name, Subject: subject}}
+	for _, word := range slices.Compact(slices.Sorted(slices.Values(words))) {
+		if len(facts[len(facts)-1].Value)+len(word) >= maxListBytes {
+			facts = append(facts, Fact{Name: name, Subject: subject + "\t" + strconv.Itoa(len(facts))})
+		}
+		last := &facts[len(facts)-1]
+		last.Value = strings.TrimPrefix(last.Value+" "+word, " ")
+	}
+	return facts
+}
+
+// ListsOf returns the words of ListFacts by subject, and nil if there are no such facts. s may be nil.
+func (s *Snapshot) ListsOf(name FactName) (lists map[string][]string) {
+	for _, f := range s.FactsOf(name) {
+		if lists == nil {
+			lists = map[string][]string{}
+		}
+		subject, _, _ := strings.Cut(f.Subject, "\t")
+		lists[subject] = append(lists[subject], strings.Fields(f.Value)...)
+	}
+	return lists
 }

@@ -34,8 +34,7 @@ func HolderFacts(holders []Holder) (facts Facts) {
 		addresses[subject] = append(addresses[subject], strings.TrimSuffix(h.Address.String()+"="+h.Of, "="))
 	}
 	for subject, list := range addresses {
-		slices.Sort(list)
-		facts = append(facts, Fact{Name: VirtualHolders, Subject: subject, Value: strings.Join(list, " ")})
+		facts = append(facts, ListFacts(VirtualHolders, subject, list)...)
 	}
 	return facts.Sorted()
 }
@@ -43,8 +42,8 @@ func HolderFacts(holders []Holder) (facts Facts) {
 // HoldersOf returns the holders that a node reports, sorted by address. s may be nil. While one agent takes over from
 // another, both may report an address; the later Since is then right.
 func HoldersOf(s *Snapshot) (holders []Holder) {
-	for _, f := range s.FactsOf(VirtualHolders) {
-		since, rest, _ := strings.Cut(f.Subject, " ")
+	for subject, items := range s.ListsOf(VirtualHolders) {
+		since, rest, _ := strings.Cut(subject, " ")
 		from, names, _ := strings.Cut(rest, " ")
 		seconds, err := strconv.ParseInt(since, 10, 64)
 		if err != nil {
@@ -54,7 +53,7 @@ func HoldersOf(s *Snapshot) (holders []Holder) {
 		if names != "" {
 			nodes = strings.Split(names, ",")
 		}
-		for item := range strings.FieldsSeq(f.Value) {
+		for _, item := range items {
 			text, of, _ := strings.Cut(item, "=")
 			if address, err := netip.ParseAddr(text); err == nil {
 				holders = append(holders, Holder{Address: address, Of: of, Nodes: nodes, From: from, Since: time.Unix(seconds, 0).UTC()})

@@ -93,6 +93,8 @@ func TestPackagesInUse(t *testing.T) {
 		"go.etcd.io/etcd/client/v3":                           "collectors/etcd",
 		"github.com/moby/moby/client":                         "internal/containers",
 		"github.com/google/nftables":                          "internal/network/netpath",
+		"github.com/mdlayher/arp":                             "collectors/traffic",
+		"github.com/mdlayher/ndp":                             "collectors/traffic",
 		"github.com/miekg/dns":                                "collectors/dns",
 		"github.com/ncruces/go-sqlite3":                       "agent/history",
 		"github.com/spf13/cobra":                              "cmd/grapevine",

@@ -4,6 +4,7 @@
 package asker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -118,7 +119,12 @@ func Candidates(env *check.Env, job string) []string {
 	return env.Members.Candidates(job)
 }
 
+// ClusterJob is the job of the agent that follows the objects of the whole cluster.
+const ClusterJob = "cluster"
+
+// Compare orders candidates: the first is chosen.
+func Compare(a, b string) int { return cmp.Compare(xxhash.Sum64String(a), xxhash.Sum64String(b)) }
+
 func isFirst(node string, others []string) bool {
-	own := xxhash.Sum64String(node)
-	return !slices.ContainsFunc(others, func(other string) bool { return xxhash.Sum64String(other) < own })
+	return !slices.ContainsFunc(others, func(other string) bool { return Compare(other, node) < 0 })
 }
