@@ -29,6 +29,7 @@ var list = []check.Check{
 	{Name: "overlay", Faults: []*check.Fault{fault.OverlayKind}},
 	{Name: "mtu", Faults: []*check.Fault{fault.MTUKind}},
 	{Name: "service", Faults: []*check.Fault{fault.ServiceKind}},
+	{Name: "traffic", Faults: []*check.Fault{fault.LoadBalancerKind, fault.APIAddressKind}},
 	{Name: "dns", Faults: []*check.Fault{fault.DNSKind, fault.ResolverKind}},
 	{Name: "clock", Faults: []*check.Fault{fault.ClockKind}},
 	{Name: "mesh", Faults: []*check.Fault{fault.SplitKind, fault.MeshKind, fault.UncheckedNodeKind}},

@@ -1,8 +1,8 @@
 // Package traffic finds out whether traffic gets into the cluster: which node holds the virtual address of the API and
 // those of Services of type LoadBalancer, and whether it serves them.
 //
-// The agents work together through facts. One follows the Services and names their addresses. Each node names its
-// hardware addresses. Three probers on each network ask by ARP or NDP, and name what has answered. A prober does not hear
+// The agents work together through facts: one names the addresses of Services, each names its hardware addresses, and
+// three probers on each network ask by ARP or NDP, and name what has answered. A prober does not hear
 // its own node, so a judge puts their answers together: the agent with the Services for those, and the first prober
 // for the address of the API, which has to be judged while no API server is reached.
 package traffic
