@@ -13,11 +13,14 @@ func (q *inquiry) explainAddress(service string) {
 	if q.agents.status == nil {
 		return
 	}
-	problems := q.agents.status.Problems
-	i := slices.IndexFunc(problems, func(p diagnosis.Problem) bool {
-		return p.Fault == fault.LoadBalancer && p.Subject == service && p.Status != health.Unknown
+	problems := slices.DeleteFunc(slices.Clone(q.agents.status.Problems), func(p diagnosis.Problem) bool {
+		return p.Fault != fault.LoadBalancer || p.Status == health.Unknown
 	})
+	i := slices.IndexFunc(problems, func(p diagnosis.Problem) bool { return p.Subject == service })
 	if i < 0 {
+		if len(problems) >= fault.MaxLoadBalancers {
+			q.miss("its external address", "more Services may have a problem than the agents list")
+		}
 		return
 	}
 	cause := q.agents.findSubject(anyNode, fault.LoadBalancer, service)

@@ -65,15 +65,17 @@ func forbid(resources ...string) func(*testing.T, *replayed) {
 
 func withoutAgents(_ *testing.T, c *replayed) { c.status = nil }
 
-// losesAddress gives the Service healthy a load balancer, and lets the agents report the address of a Service as lost.
-func losesAddress(name string) func(*testing.T, *replayed) {
+// losesAddress gives the Service healthy a load balancer, and lets the agents report the addresses of Services as lost.
+func losesAddress(names ...string) func(*testing.T, *replayed) {
 	return func(t *testing.T, c *replayed) {
 		edit(t, c.find("Service", "healthy"), func(service *corev1.Service) {
 			service.Spec.Type = corev1.ServiceTypeLoadBalancer
 			service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "10.0.0.200"}}
 		})
-		lost := health.Result{Fault: fault.LoadBalancer, Subject: "applications/" + name, Status: health.Critical, Summary: "no node holds 10.0.0.200"}
-		c.status.Problems = append(c.status.Problems, diagnosis.Problem{Result: lost})
+		for _, name := range names {
+			lost := health.Result{Fault: fault.LoadBalancer, Subject: "applications/" + name, Status: health.Critical, Summary: "no node holds 10.0.0.200"}
+			c.status.Problems = append(c.status.Problems, diagnosis.Problem{Result: lost})
+		}
 		c.status.Causes = append(c.status.Causes, diagnosis.Cause{Group: diagnosis.Group{
 			ID: "pods metallb-system/speaker", Text: "pod metallb-system/speaker crashes repeatedly", Nodes: []string{"node-1"},
 			Effects: []diagnosis.Group{{ID: string(fault.LoadBalancer), Status: health.Critical}},
@@ -143,6 +145,13 @@ NOTHING FOUND: it has 1 ready endpoint
 No connection was tried, and network policies were not read.
 Looked at: the service, pods, nodes, endpoints, events, the agents' status
 exit 0`},
+		{"those of very many are", "applications", "service/healthy", losesAddress(slices.Repeat([]string{"other"}, fault.MaxLoadBalancers)...), `
+NOTHING FOUND: it has 1 ready endpoint
+
+No connection was tried, and network policies were not read.
+Looked at: the service, pods, nodes, endpoints, events, the agents' status
+Not looked at: its external address: more Services may have a problem than the agents list
+exit 3`},
 		{"without events no side is chosen", "applications", "deploy/missing-secret", forbid("events"), `
 NOTHING FOUND: its pod waits for volumes, a sandbox or an image on node-*
 Pods:      missing-secret-*

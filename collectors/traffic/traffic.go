@@ -69,7 +69,7 @@ const (
 	// maxAddresses limits the addresses of Services, and with them the packets and the facts.
 	maxAddresses = 500
 	// maxProblems limits the Services that are subjects.
-	maxProblems = 10
+	maxProblems = fault.MaxLoadBalancers
 
 	noAddresses = check.Absent("there is no virtual address on the networks of this node")
 )

@@ -23,6 +23,9 @@ const (
 	BrokenBalancer  Form = "broken-balancer"   // outside of the cluster, while the node port answers
 )
 
+// MaxLoadBalancers is for how many Services LoadBalancer is reported at a time.
+const MaxLoadBalancers = 10
+
 // AddressBlank is the virtual address.
 const AddressBlank Blank = "ADDRESS"
 
