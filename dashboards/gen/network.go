@@ -43,6 +43,11 @@ func network() dashboard {
 			graph("DNS query duration, 99th percentile", "Of successful queries from all nodes.", "s",
 				withLegend(p99("question", "grapevine_dns_query_duration_seconds", "question"), "{{question}}")),
 		}},
+		row{title: "Virtual addresses", height: 7, panels: []panel{
+			graph("Addresses by state", "Of the API and of Services of type LoadBalancer, whichever nodes are chosen. No machine answers for a lost address, and a wrong one for a contested address. "+
+				"Routed addresses are unjudged.", "",
+				withLegend(sum("kind, state", most("cluster, kind, state", `grapevine_traffic_addresses{cluster=~"$cluster"}`))+" > 0", "{{kind}} {{state}}")).empty("no virtual addresses").wide(24).runbook("load-balancer"),
+		}},
 		row{title: "Links and connection tracking", height: 7, panels: []panel{
 			matrix("Links", "Whether each device is switched on and has a carrier.", "", "node", "device",
 				withLegend(aggregate("min", "node, device", series("grapevine_link_carrier")), "")).words(yesNo).colored(flag).wide(8).runbook("link"),
