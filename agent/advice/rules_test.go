@@ -61,6 +61,8 @@ var sharedForms = map[fault.Name][]fault.Form{
 	fault.Service:           slices.Concat(ofPodPaths, []fault.Form{fault.NoRoute}),
 	fault.DNS:               slices.Concat(ofPodPaths, []fault.Form{fault.UnreadyPods}),
 	fault.Silent:            {fault.NotReady},
+	fault.APIAddress:        {fault.TwoHolders, fault.Taken, fault.Flapping},
+	fault.LoadBalancer:      {fault.TwoHolders, fault.Taken, fault.Flapping, fault.NoLocalEndpoint, fault.ClosedNodePort, fault.NoAddress, fault.BrokenBalancer},
 }
 
 // A form is declared in the file of its fault, or else is in sharedForms.

@@ -40,6 +40,11 @@ func newCluster(view *clusterview.View, outside []netip.Prefix) *cluster {
 				used[f.Value] = true
 			}
 		}
+		for _, f := range n.Last.FactsOf(health.CanHold) { // with k3s, only users may use it
+			if f.Bool() {
+				used[f.Subject] = true
+			}
+		}
 	}
 	var hosts []string
 	for value := range used {

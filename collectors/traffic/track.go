@@ -133,6 +133,7 @@ func (t *track) isBroken() bool {
 // isJudged is false if it is not known who holds the address.
 func (t *track) isJudged() bool { return t.shown.state == held || t.isBroken() }
 
+// report is for an address that is judged, or flaps.
 func (t *track) report(s *check.Subject, now time.Time) {
 	s.Fills(fault.Names{fault.AddressBlank: t.address.String()})
 	nodes := text.List(t.shown.nodes, 3)
@@ -159,10 +160,8 @@ func (t *track) report(s *check.Subject, now time.Time) {
 		visited = slices.Compact(visited)
 		finding := s.Warning("moves again and again: at least %d times in %s, between %s", len(t.moves), text.Duration(now.Sub(t.moves[0].at)), text.List(visited, 4))
 		suspectNodes(finding.Is(fault.Flapping), visited)
-	case t.shown.state == held:
-		s.Note("is held by %s", nodes)
 	default:
-		s.Unknown("cannot be checked: it is not known which machine answers %s for it", protocol)
+		s.Note("is held by %s", nodes)
 	}
 }
 

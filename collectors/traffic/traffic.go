@@ -137,8 +137,11 @@ func (c *checker) checkAPI(ctx context.Context, r *check.Report, nodes *cluster,
 	}
 	c.api.update(r.Now(), nodes, own)
 	for _, t := range c.api.all() {
-		if t.last != "" {
-			t.report(r.About(t.address.String(), "virtual address "+t.address.String()+" of the API").Of(fault.APIAddressKind), r.Now())
+		name := "virtual address " + t.address.String() + " of the API"
+		if t.isJudged() {
+			t.report(r.About(t.address.String(), name).Of(fault.APIAddressKind), r.Now())
+		} else if t.last != "" {
+			r.Fact(health.Untested, name, "it is not known which machine holds it")
 		}
 	}
 	c.api.publish(ctx, r, func(netip.Addr) string { return health.APIAddress }, 0)

@@ -36,7 +36,7 @@ var (
 		{Text: "If you have moved the address out of the cluster on purpose, add it to the setting checks.traffic.outside"},
 	}
 	flappingSteps = []Step{
-		{Text: "Read in the log of the program that announces ADDRESS why it gives up the address"},
+		{Does: Look, Text: "Read in the log of the program that announces ADDRESS why it gives up the address"},
 		{Text: "If it misses the deadlines of its election or its health check, raise them"},
 	}
 )
@@ -55,7 +55,7 @@ var APIAddressKind = &Kind{
 	ChangedBy:   []Thing{VirtualAddressSetup},
 	Placeholder: "ADDRESS",
 	Steps: []Step{
-		{Text: "Read the log of the program that announces {subject}, such as keepalived or kube-vip, on the nodes of the control plane"},
+		{Does: Look, Text: "Read the log of the program that announces {subject}, such as keepalived or kube-vip, on the nodes of the control plane"},
 		{Text: "Until the address is back, give kubectl the address of one API server with --server"},
 	},
 	Forms: map[Form]Variant{
@@ -82,7 +82,7 @@ var LoadBalancerKind = &Kind{
 	Placeholder: "NAMESPACE/NAME",
 	Steps: []Step{
 		{On: Kubectl, Text: "See in the events of the Service which node has announced it last", Command: describeService},
-		{Text: "Read the log of the program that announces ADDRESS, such as the speaker of MetalLB or kube-vip"},
+		{Does: Look, Text: "Read the log of the program that announces ADDRESS, such as the speaker of MetalLB or kube-vip"},
 		{Text: "If the address is now routed on purpose, add it to the setting checks.traffic.outside"},
 	},
 	Forms: map[Form]Variant{
@@ -105,7 +105,7 @@ var LoadBalancerKind = &Kind{
 			{Text: "If no address is left, extend the pool or the quota. If the Service asks for an address that it cannot get, correct the Service"},
 		}},
 		BrokenBalancer: {Title: "The load balancer of a Service does not answer", Steps: []Step{
-			{Text: "See at the provider of the load balancer whether its targets are healthy, and whether its firewall admits the nodes"},
+			{Does: Look, Text: "See at the provider of the load balancer whether its targets are healthy, and whether its firewall admits the nodes"},
 			{On: Kubectl, Text: "See in the events of the Service whether the load balancer could be updated", Command: describeService},
 		}},
 	},
