@@ -13,6 +13,8 @@ func TestCausesOfLostAddresses(t *testing.T) {
 	expectOutlines(t, map[string]outlined{
 		"no program has failed":            {clients + api, "api-address n9 (apiserver n4 n5 n6)"},
 		"keepalived has failed":            {"20s n1" + keepalived + clients + api, "system n1 (api-address n9 (apiserver n4 n5 n6))"},
+		"beside a slow etcd":               {"20s n1" + keepalived + api + "1m n2 critical etcd member", "system n1 (api-address n9), etcd n2"},
+		"beside a disk that fills up":      {"-5m n4 warning full-disk / breaks=cri\n5s n1" + keepalived + clients, "system n1 (apiserver n4 n5 n6), full-disk n4"},
 		"the holder is down":               {"0s n1 down\n" + clients + api, "silent n1 (api-address n9 (apiserver n4 n5 n6))"},
 		"a standby has failed":             {"0s n2" + keepalived, "system n2"},
 		"and then an API server":           {"0s n2" + keepalived + "5m n1 critical apiserver n1:6443 form=not-running rules-out=api-address", "apiserver n1, system n2"},

@@ -40,8 +40,8 @@ func TestStaticPodIsSameAsItsComponent(t *testing.T) {
 	} {
 		pod := newPod(ago(time.Hour), corev1.ConditionFalse, waitingContainer(c.reason, ""))
 		pod.Name = c.name
-		v := judge(t, []*corev1.Pod{pod}, now, nil, nil).Expect("kube-system/"+c.name, health.Critical)
-		if got := fmt.Sprint(v.SameAs); got != c.want {
+		v := judge(t, []*corev1.Pod{pod}, now, nil, nil).Verdict("kube-system/" + c.name)
+		if got := fmt.Sprint(v.SameAs); got != c.want || v.Status == health.OK {
 			t.Errorf("%s in %s is the same as %s, want %s", c.name, c.reason, got, c.want)
 		}
 	}

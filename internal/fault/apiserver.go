@@ -22,6 +22,7 @@ var APIServerKind = &Kind{
 	Balanced: true,
 	RunsOn:   ControlPlaneNodes,
 	Uses: []Use{
+		{Fault: APIAddress, AnyNode: true}, // the check rules it out for a server that answers or is on its node
 		{Fault: EtcdSplit},
 		{Fault: EtcdLearner},
 		{Fault: HostNetwork},
@@ -30,7 +31,6 @@ var APIServerKind = &Kind{
 		{Fault: Etcd, AnyNode: true},
 		{Fault: EtcdQuorum, AnyNode: true},
 		{Fault: Elections, AnyNode: true},
-		{Fault: APIAddress, AnyNode: true},
 	},
 	Shared:      true,
 	ChangedBy:   []Thing{APIServerSetup, VirtualAddressSetup, Addresses, InstallerFiles, OtherManifests},

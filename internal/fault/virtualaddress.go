@@ -50,7 +50,7 @@ var APIAddressKind = &Kind{
 	ClusterWide: true,
 	NeedsAction: true,
 	Reasons:     []Form{Taken},
-	Uses:        []Use{{Fault: Silent}, {Fault: EtcdQuorum, AnyNode: true}}, // kube-vip needs the API for its election
+	Uses:        []Use{{Fault: Silent}},
 	BlamedLogs:  []Log{{Balancer: true, Forms: []Form{"", Flapping}}},
 	ChangedBy:   []Thing{VirtualAddressSetup},
 	Placeholder: "ADDRESS",
