@@ -155,6 +155,11 @@ test-reasons: kubeadm-programs $(BIN)/prometheus $(BIN)/flanneld $(BIN)/flannel-
 test-why: kubeadm-programs $(BIN)/flanneld $(BIN)/flannel-install-conf ## Ask grapevine why about broken applications in a cluster of kubeadm, 15 minutes (ONLY=nodes INTERACTIVE=1)
 	GRAPEVINE_TEST=why $(GO) test -count=1 -v -timeout 2h -run '^TestWhy$$/($(ONLY))' ./test/faults $(if $(INTERACTIVE),-args -commands=/dev/tty)
 
+.PHONY: test-traffic
+test-traffic: kubeadm-programs $(BIN)/keepalived.tar $(BIN)/metallb-controller $(BIN)/metallb-speaker ## Break the virtual addresses of a cluster with keepalived and MetalLB, half an hour (ONLY=api OUT=dir INTERACTIVE=1)
+	GRAPEVINE_TEST=traffic $(GO) test -count=1 -v -timeout 3h -run '^TestTraffic$$/($(ONLY))' ./test/faults \
+	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) $(if $(INTERACTIVE),-commands=/dev/tty)
+
 .PHONY: kubeadm-programs
 kubeadm-programs: build $(BIN)/etcd $(BIN)/etcdctl $(BIN)/crictl $(BIN)/coredns $(BIN)/helm $(addprefix $(BIN)/,$(kube)) packages
 	CGO_ENABLED=0 $(GO) build -ldflags '-s -w' -o $(BIN)/podnetwork ./test/kubeadm/podnetwork

@@ -59,6 +59,10 @@ $(BIN)/flannel-install-conf: tools/flannel/go.sum
 	cd tools/flannel && $(build_server) -ldflags '-s -w' -o $@ $(flannel_pkg)/cmd/install_conf
 	@touch $@
 
+$(BIN)/metallb-controller $(BIN)/metallb-speaker: $(BIN)/metallb-%: tools/metallb/go.sum
+	cd tools/metallb && $(build_server) -ldflags '-s -w' -o $@ go.universe.tf/metallb/$*
+	@touch $@
+
 $(BIN)/helm: tools/helm/go.sum
 	cd tools/helm && $(build_server) -ldflags '-s -w' -o $@ helm.sh/helm/v4/cmd/helm
 	@touch $@
@@ -142,6 +146,13 @@ $(BIN)/docker-registry:
 $(BIN)/sshd.tar:
 	mkdir -p $(BIN) && dir=$$(mktemp -d) && cd $$dir && $(call download,openssh-server libwrap0 libnsl2 sudo) && \
 	  for package in *.deb; do dpkg-deb --extract $$package .; done && tar -cf $@ --exclude=usr/share usr && rm -r $$dir
+
+# The files of keepalived and its libraries, for the nodes of a test. Installed here, it would be a service of this machine.
+$(BIN)/keepalived.tar:
+	mkdir -p $(BIN) && dir=$$(mktemp -d) && cd $$dir && \
+	  $(call download,keepalived libnl-3-200 libnl-genl-3-200 libsnmp40 libpci3 libwrap0 libnsl2) && \
+	  for package in *.deb; do dpkg-deb --extract $$package .; done && cp -a lib usr/ && \
+	  tar -cf $@ --exclude=share -C usr . && rm -r $$dir
 
 # The files of ufw. Installed here, it would be a firewall of this machine.
 $(BIN)/ufw.tar:

@@ -31,6 +31,7 @@ type cluster struct {
 	fileServer *real.SlowDisk // of node-2, as a server of files would have it
 	test       *testing.T     // the whole run
 	values     string         // the argument of helm for the values of the chart
+	functions  string         // further functions of the shell for scripts
 
 	clients  map[string]*http.Client // by node; they connect from there
 	first    string                  // the first node with a control plane

@@ -45,7 +45,7 @@ type fault struct {
 	setUp func(*testing.T)
 	// replacesCluster means that setUp switches off the cluster and starts another one.
 	replacesCluster bool
-	// testsReason means that it is one of TestReasons.
+	// testsReason means that it is one of TestReasons or TestTraffic.
 	testsReason bool
 }
 
@@ -73,7 +73,7 @@ func readFaults(names ...string) ([]fault, error) {
 				f.Inject = append(f.Inject, typed("cp-1", "deploy_application"))
 				f.Heal = append(f.Heal, typed("cp-1", "delete_application"))
 			}
-			f.testsReason = slices.Contains(reasonFiles, name)
+			f.testsReason = slices.Contains(reasonFiles, name) || name == trafficFile
 			all = append(all, f)
 		}
 	}

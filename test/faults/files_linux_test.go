@@ -15,7 +15,7 @@ import (
 )
 
 func readAllFaults(t *testing.T) []fault {
-	all, err := readFaults(slices.Concat(faultFiles, []string{"single"}, reasonFiles)...)
+	all, err := readFaults(slices.Concat(faultFiles, []string{"single", trafficFile}, reasonFiles)...)
 	try.Must(t, err)
 	return all
 }

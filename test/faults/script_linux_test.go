@@ -29,6 +29,7 @@ var (
 //
 //	cp-1 cp-2: COMMANDS   are typed on these nodes, and may call testdata/functions.sh
 //	all: COMMANDS         are typed on all nodes
+//	gateway: COMMANDS     run on the host beside the nodes, without functions
 //	power-off: cp-1 cp-2  is done to these machines: see machineActions
 //	separate: cp-1 cp-2   cuts the links between these nodes and the others
 //	site: heal the disks  see siteActions
@@ -105,6 +106,8 @@ func parseAction(key, value string) action {
 	switch {
 	case key == "site":
 		return siteActions[value]
+	case key == "gateway" && value != "":
+		return onGateway(value)
 	case key == "wait":
 		if duration, err := time.ParseDuration(value); err == nil {
 			return wait(duration)
@@ -139,12 +142,19 @@ func (s script) run(ctx context.Context, c *cluster, shellOptions string) error 
 func typed(nodes, commands string) action {
 	return func(ctx context.Context, c *cluster, shellOptions string) error {
 		return machine.OnEach(c.machines(nodes), func(m *machine.Machine) error {
-			if err := m.WriteFile("/root/functions.sh", shellFunctions+applicationFunctions); err != nil {
+			if err := m.WriteFile("/root/functions.sh", shellFunctions+applicationFunctions+c.functions); err != nil {
 				return err
 			}
 			_, err := m.Type(ctx, shellOptions+". ./functions.sh; "+commands)
 			return err
 		})
+	}
+}
+
+func onGateway(commands string) action {
+	return func(ctx context.Context, c *cluster, shellOptions string) error {
+		_, err := c.Site.Gateway.Run(ctx, "/bin/bash", "-c", shellOptions+commands)
+		return err
 	}
 }
 

@@ -43,9 +43,10 @@ type Cluster struct {
 	Site     *machine.Site
 	Balancer *real.Process // in front of several API servers, or nil
 
-	controlPlanes int
-	network       *Network
-	version       string // of Kubernetes
+	controlPlanes       int
+	hasVirtualAddresses bool
+	network             *Network
+	version             string // of Kubernetes
 }
 
 // Options describe a cluster.
@@ -54,6 +55,8 @@ type Options struct {
 	Workers       int
 	Network       *Network // the default is Routed
 	Programs      []string // further programs that the nodes have
+	// VirtualAddresses puts keepalived on the workers in front of the API server, and installs MetalLB without a pool.
+	VirtualAddresses bool
 	// Disks has directories for some paths on some nodes, by the name of the node and the path.
 	Disks map[string]map[string]string
 }
@@ -73,6 +76,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{Nodes: site.Machines, Site: site, controlPlanes: o.ControlPlanes, network: cmp.Or(o.Network, Routed)}
+	c.hasVirtualAddresses = o.VirtualAddresses
 	for _, n := range c.Nodes {
 		n.Disks = o.Disks[n.Name]
 	}
@@ -106,11 +110,18 @@ func (c *Cluster) Node(name string) *machine.Machine {
 }
 
 func (c *Cluster) start(ctx context.Context, furtherPrograms []string) error {
-	plugin, err := c.network.install(c, ctx)
+	addons, err := c.network.install(c, ctx)
 	if err != nil {
 		return err
 	}
-	pauseImage, err := c.installPrograms(ctx, furtherPrograms, imagesIn(plugin))
+	if c.hasVirtualAddresses {
+		metalLB, err := c.installAnnouncers(ctx)
+		if err != nil {
+			return err
+		}
+		addons += "---\n" + metalLB
+	}
+	pauseImage, err := c.installPrograms(ctx, furtherPrograms, imagesIn(addons))
 	if err != nil {
 		return err
 	}
@@ -131,7 +142,7 @@ func (c *Cluster) start(ctx context.Context, furtherPrograms []string) error {
 	if err != nil {
 		return err
 	}
-	return c.runKubeadm(ctx, plugin+"---\n"+words.Replace(workloadManifest))
+	return c.runKubeadm(ctx, addons+"---\n"+words.Replace(workloadManifest))
 }
 
 // installPrograms installs the programs of the nodes, and the images for all of them. pauseImage is the name of the
@@ -179,21 +190,28 @@ func (c *Cluster) installPrograms(ctx context.Context, further, pluginImages []s
 	return pauseImage, writeImages(ctx, filepath.Join(c.Site.Programs, imagesFile), bin, images)
 }
 
-// runKubeadm creates the cluster, and applies the manifest of its network plugin.
+// startEndpoint starts what is in front of the API servers, and returns the address at which nodes reach the API.
+func (c *Cluster) startEndpoint(ctx context.Context) (endpoint string, err error) {
+	switch {
+	case c.hasVirtualAddresses:
+		return virtualAddress + ":6443", c.startKeepalived(ctx)
+	case c.controlPlanes > 1:
+		c.Balancer, err = c.Site.StartBalancer(c.Nodes[:c.controlPlanes])
+		return machine.BalancerName + ":6443", err
+	}
+	return c.Nodes[0].Address + ":6443", nil
+}
+
+// runKubeadm creates the cluster, and applies the manifest of its add-ons.
 func (c *Cluster) runKubeadm(ctx context.Context, manifest string) error {
 	first := c.Nodes[0]
-	endpoint := first.Address + ":6443"
-	if c.controlPlanes > 1 {
-		endpoint = machine.BalancerName + ":6443"
-		var err error
-		c.Balancer, err = c.Site.StartBalancer(c.Nodes[:c.controlPlanes])
-		if err != nil {
-			return err
-		}
+	endpoint, err := c.startEndpoint(ctx)
+	if err != nil {
+		return err
 	}
 	words := strings.NewReplacer("ADDRESS", first.Address, "VERSION", c.version, "ENDPOINT", endpoint, "PROXY_MODE", c.network.proxyMode)
 	config := words.Replace(kubeadmConfig)
-	err := errors.Join(first.WriteFile("/root/kubeadm.yaml", config), first.WriteFile("/root/podnetwork.yaml", manifest))
+	err = errors.Join(first.WriteFile("/root/kubeadm.yaml", config), first.WriteFile("/root/podnetwork.yaml", manifest))
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func imagesIn(manifest string) []string {
 	return slices.Compact(names)
 }
 
-// imagesFor returns the images with the names that kubeadm and the network plugin expect.
+// imagesFor returns the images with the names that kubeadm and the add-ons expect.
 func imagesFor(names []string) ([]image, error) {
 	var images []image
 	for _, name := range names {
@@ -58,6 +58,9 @@ func imagesFor(names []string) ([]image, error) {
 		case "coredns", "pause", "podnetwork":
 			i.layers = []string{"base", component}
 			i.entrypoint = "/" + component
+		case "controller", "speaker":
+			i.layers = []string{"base", "metallb-" + component}
+			i.entrypoint = "/metallb-" + component
 		default:
 			return nil, fmt.Errorf("the cluster needs the image %s, which this test cannot build", name)
 		}

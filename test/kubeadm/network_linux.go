@@ -45,16 +45,21 @@ func (c *Cluster) installFlannel(ctx context.Context) (manifest string, err erro
 	if err := os.WriteFile(filepath.Join(c.Site.Programs, "bin", "flannel-cni"), flannelCNI, 0o755); err != nil {
 		return "", err
 	}
+	return readFromModule(ctx, "flannel", "github.com/flannel-io/flannel", "Documentation/kube-flannel.yml")
+}
+
+// readFromModule returns a file in the module of a program, in the version that a directory in tools requires.
+func readFromModule(ctx context.Context, tool, program, file string) (string, error) {
 	repository, err := need.Root()
 	if err != nil {
 		return "", err
 	}
-	list := exec.CommandContext(ctx, "go", "list", "-f={{.Dir}}", "github.com/flannel-io/flannel")
-	list.Dir = filepath.Join(repository, "tools", "flannel")
-	module, err := list.Output()
+	list := exec.CommandContext(ctx, "go", "list", "-f={{.Module.Dir}}", program)
+	list.Dir = filepath.Join(repository, "tools", tool)
+	dir, err := list.Output()
 	if err != nil {
-		return "", fmt.Errorf("finding the module of flannel: %w", err)
+		return "", fmt.Errorf("finding the module of %s: %w", program, err)
 	}
-	content, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(module)), "Documentation", "kube-flannel.yml"))
+	content, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(dir)), file))
 	return string(content), err
 }
