@@ -104,9 +104,10 @@
     cp-1: await_api
   stays: 45s
   expect:
-    cause: keepalived
+    cause: ^system
+    says: keepalived
     critical: true
-    reason: ens192|Non-existent interface
+    reason: ens192|Non-existent interface|permanent error CONFIG
     errors: reason
     changes: [keepalived\.conf]
     step: {does: [undo, fix], has: keepalived}

@@ -68,3 +68,10 @@ questions:
       Looked at: *
       exit 2
     undo: {cp-1: create_shop; await_answerers $shop_address 02}
+
+  - name: status-of-holder
+    prepare: {node-2: release_api_address, cp-1: await_answerers $api_address 02}
+    ask: status node-1 | grep holds
+    answer: |
+      *It holds 10.77.0.100 (API)* 10.77.0.200 (default/shop)
+      exit 0
