@@ -66,6 +66,7 @@ questions:
 
       No connection was tried, and network policies were not read.
       Looked at: *
+      grapevine: asked *
       exit 2
     undo: {cp-1: create_shop; await_answerers $shop_address 02}
 
