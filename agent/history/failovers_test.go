@@ -22,8 +22,8 @@ func TestAddressesThatMoveTogetherAreOneChange(t *testing.T) {
 	holders[150].Of = health.APIAddress
 	path := filepath.Join(t.TempDir(), "history.db")
 	h := New(Config{File: path, MaxSize: 1e8})
-	move := func(seconds time.Duration, moved []health.Holder, to ...string) {
-		now := start.Add(seconds * time.Second)
+	move := func(seconds int, moved []health.Holder, to ...string) {
+		now := start.Add(time.Duration(seconds) * time.Second)
 		for i := range moved {
 			moved[i].From = moved[i].Nodes[0]
 			moved[i].Nodes = to
