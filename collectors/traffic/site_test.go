@@ -171,7 +171,7 @@ func (s *site) lines() (lines []string) {
 				lines = append(lines, fmt.Sprintf("%v %s/%s: %s", v.Status, v.Fault, v.Form, v.Reason))
 			}
 		}
-		snapshot := &health.Snapshot{Facts: health.Facts(a.content.Facts).Sorted()}
+		snapshot := &health.Snapshot{Facts: a.content.Facts.Sorted()}
 		for _, h := range health.HoldersOf(snapshot) {
 			lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %v %s", h.Of, h.Nodes, h.From)))
 		}

@@ -37,7 +37,7 @@ var (
 	}
 	flappingSteps = []Step{
 		{Does: Look, Text: "Read in the log of the program that announces ADDRESS why it gives up the address"},
-		{Text: "If it misses the deadlines of its election or its health check, raise them"},
+		{Text: "If the program misses the deadlines of its election or its health check, raise them"},
 	}
 )
 

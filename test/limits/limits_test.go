@@ -42,7 +42,7 @@ var constants = map[string][]string{
 	"files with certificates":                                                  {"collectors/certificates.maxFiles"},
 	"network devices and network file systems":                                 {"collectors/link.maxDevices", "collectors/disk.maxNetwork"},
 	"failing registries or storage systems of a node":                          {"collectors/pods/podstart.maxGroups"},
-	"Services of type LoadBalancer, their addresses, and those with a problem": {"collectors/traffic.maxServices", "collectors/traffic.maxAddresses", "collectors/traffic.maxProblems"},
+	"Services of type LoadBalancer, their addresses, and those with a problem": {"collectors/traffic.maxServices", "collectors/traffic.maxAddresses", "internal/fault.MaxLoadBalancers"},
 	"objects and problems of the check `cluster`":                              {"collectors/cluster.maxKept", "collectors/cluster.maxFindings"},
 	"connections for frames, from others":                                      {"mesh/transport.maxConnections", "mesh/transport.maxPerPeer", "mesh/transport.idleTimeout"},
 	"the same, before the other side is authenticated":                         {"mesh/transport.maxPending", "mesh/transport.maxPendingPerHost", "mesh/transport.connectTimeout"},
