@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -114,7 +115,11 @@ func (c *clusterState) nodesBehind(p *problem) []string {
 	switch {
 	case p.fault.ClusterWide && p.Status != health.Unknown:
 		// A full disk of the node that has asked does not explain that pods are refused, nor does one of a node that lacks them.
-		return p.nodes[1+len(p.accused):]
+		behind := p.nodes[1+len(p.accused):]
+		if slices.Contains(c.blamedNodes(p, fault.Silent), p.Node) { // it has also held the address, for example
+			return append([]string{p.Node}, behind...)
+		}
+		return behind
 	case p.isLoadBalancer():
 		return append(slices.Clip(p.nodes), c.controlPlane...)
 	case p.fault.OfAnyMember:

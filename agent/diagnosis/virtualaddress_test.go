@@ -19,6 +19,7 @@ func TestCausesOfLostAddresses(t *testing.T) {
 		"a standby has failed":             {"0s n2" + keepalived, "system n2"},
 		"and then an API server":           {"0s n2" + keepalived + "5m n1 critical apiserver n1:6443 form=not-running rules-out=api-address", "apiserver n1, system n2"},
 		"the holder's speaker crashes":     {"70s n1" + speaker + service, "pods n1 (load-balancer n9)"},
+		"the holder itself reports it":     {"0s n1" + speaker + "40s n1 critical load-balancer shop/web blames=silent@n1", "pods n1 (load-balancer n1)"},
 		"another speaker crashes":          {"0s n2" + speaker + service, "load-balancer n9, ? pods n2"},
 		"the last ingress controller does": {"0s n1 critical pods shop/edge form=crashes breaks=nothing", "pods n1"},
 	})
