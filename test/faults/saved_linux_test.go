@@ -61,8 +61,8 @@ func saveAnswer(dir string, after time.Duration, text string) error {
 	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("t%02d.json", int(after.Seconds()))), []byte(text), 0o644)
 }
 
-// TestRecordings judges what a run has recorded by the expectations that the faults have now. The recording in
-// testdata is from a real cluster, with only one of its answers.
+// TestRecordings judges what a run has recorded by the expectations that the faults have now. The recordings in
+// testdata are from real clusters, each with only one of its answers.
 func TestRecordings(t *testing.T) {
 	judged := 0
 	for _, f := range readAllFaults(t) {
