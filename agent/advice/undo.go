@@ -50,8 +50,8 @@ func (c *Cause) undo(ch *change.Change) []fault.Step {
 			{On: fault.Kubectl, Text: "Undo the change of THING", Command: "kubectl -n NAMESPACE edit configmap " + findConfigMap},
 			{On: fault.Kubectl, Does: fault.Restart, Text: "Restart the pods of OWNER, so that they read the file", Command: "kubectl -n NAMESPACE rollout restart " + findWorkload},
 		}
-	case change.Image:
-		return []fault.Step{c.undoImage(ch)}
+	case change.Image, change.Command:
+		return []fault.Step{c.undoRollout(ch)}
 	case change.Taints:
 		return []fault.Step{{Text: "Undo the change of the taints of NODES with kubectl taint, or with kubectl uncordon"}}
 	case change.Addresses:
@@ -88,7 +88,7 @@ func undoFile(ch *change.Change) string {
 	return "Undo the change of THING"
 }
 
-func (c *Cause) undoImage(ch *change.Change) fault.Step {
+func (c *Cause) undoRollout(ch *change.Change) fault.Step {
 	if c.Fault.Name == fault.Pods && c.Names[fault.WorkloadBlank] != "" {
 		return fault.Step{On: fault.Kubectl, Text: "Undo the rollout that has changed the THING", Command: "kubectl -n {namespace} rollout undo WORKLOAD"}
 	}

@@ -200,7 +200,7 @@ func (t *Tracker) Scan() {
 	found := items{}
 	t.mu.Lock()
 	for _, f := range t.reported {
-		found.addValue(f.Subject, f.Value)
+		found.addReported(f)
 	}
 	t.mu.Unlock()
 	files, missed := t.cfg.Files.Track()

@@ -72,7 +72,7 @@ func earliest(c change.Change, o *observation) time.Time {
 	switch {
 	case !c.Noticed:
 		return c.Time.Add(-timeError)
-	case slices.Contains([]change.Kind{change.Version, change.Image, change.Taints}, c.Kind):
+	case slices.Contains([]change.Kind{change.Version, change.Image, change.Command, change.Taints}, c.Kind):
 		return o.now.Add(-reportDelay)
 	}
 	return o.lastScan

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
@@ -32,6 +33,19 @@ func OperatingSystem(files nodefiles.Files) string {
 		return ""
 	}
 	return text.Clip(string(name[1]), 100)
+}
+
+// addReported adds what a check knows. A command is described by its flags, and not compared between nodes.
+func (found items) addReported(f health.Fact) {
+	if change.ParseKey(f.Subject).Kind != change.Command {
+		found.addValue(f.Subject, f.Value)
+		return
+	}
+	flags := parsed{}
+	for name := range nodefiles.Flags(strings.Fields(f.Value)) {
+		flags["--"+name] = nil
+	}
+	found[text.Clip(f.Subject, 200)] = item{Digest: digest(f.Value), Summary: "edited", Settings: flags.settings()}
 }
 
 // addValue adds a harmless value, unless it is empty.

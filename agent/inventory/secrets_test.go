@@ -39,6 +39,19 @@ func TestLoginInImageOfPod(t *testing.T) {
 	}
 }
 
+func TestFlagsOfAnAddon(t *testing.T) {
+	tracker := newTracker(t)
+	var got []string
+	for _, command := range []string{"speaker --port", "speaker --log-level --port", "speaker --log-level"} {
+		tracker.Complete(&health.Snapshot{Facts: health.Facts{{Name: health.Setup, Subject: change.Subject(change.Command, "speaker"), Value: command}}})
+		got = edit(t, tracker, "true")
+	}
+	slices.Sort(got)
+	if len(got) != 2 || !strings.HasSuffix(got[0], "(flag --port removed)") || !strings.HasSuffix(got[1], "(new flag --log-level)") {
+		t.Errorf("got %q", got)
+	}
+}
+
 // Version 0.3.0 has saved the login in an image, and any name.
 func TestSavedSecretsAreNotShared(t *testing.T) {
 	tracker := newTracker(t)

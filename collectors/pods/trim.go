@@ -46,7 +46,7 @@ func (c *checker) trimPod(pod *corev1.Pod) *corev1.Pod {
 func trimContainers(containers []corev1.Container) (kept []corev1.Container) {
 	for i := range containers {
 		whole := &containers[i]
-		kept = append(kept, corev1.Container{Name: whole.Name, Image: whole.Image, Args: whole.Args, SecurityContext: whole.SecurityContext})
+		kept = append(kept, corev1.Container{Name: whole.Name, Image: whole.Image, Command: whole.Command, Args: whole.Args, SecurityContext: whole.SecurityContext})
 	}
 	return kept
 }

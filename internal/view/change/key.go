@@ -20,6 +20,7 @@ const (
 	Machine   Kind = "machine" // a property, such as "kernel"
 	Version   Kind = "version" // a program
 	Image     Kind = "image"   // a system workload and its container: "coredns/coredns"
+	Command   Kind = "command" // of an add-on, named like its image. Only the names of its flags count
 	Setting   Kind = "setting" // a program and its flag or setting: "kubelet cgroupDriver"
 	Sysctl    Kind = "sysctl"
 	Addresses Kind = "addresses"
@@ -59,8 +60,8 @@ func ParseKey(subject string) Key {
 // Title names the thing for people.
 func (k Key) Title() string {
 	switch k.Kind {
-	case Image:
-		return "image of " + k.Name
+	case Image, Command:
+		return string(k.Kind) + " of " + k.Name
 	case ConfigMap:
 		return path.Base(k.Name) + " in a ConfigMap of " + k.Workload()
 	}
@@ -75,9 +76,9 @@ func (k Key) Concerns(things []fault.Thing) bool {
 	return slices.ContainsFunc(k.Effects(), func(e Effect) bool { return slices.Contains(things, e.Thing) })
 }
 
-// IsOfPod reports whether the thing is an image, a ConfigMap or the manifest of a pod, which is given as NAMESPACE/NAME.
+// IsOfPod reports whether the thing is an image, a command, a ConfigMap or the manifest of a pod, which is given as NAMESPACE/NAME.
 func (k Key) IsOfPod(pod, node string) bool {
-	isPartOfPod := k.Kind == Image || k.Kind == Manifest || k.Kind == ConfigMap
+	isPartOfPod := slices.Contains([]Kind{Image, Command, Manifest, ConfigMap}, k.Kind)
 	return isPartOfPod && addon.Pod{Name: path.Base(pod), Node: node}.BelongsTo(k.program())
 }
 
@@ -97,7 +98,7 @@ func (k Key) AffectsCluster() bool {
 	switch k.Kind {
 	case Credential:
 		return k.signsTokens() || k.program() == "ca" || k.program() == "apiserver"
-	case Image, ConfigMap, ProgramFile:
+	case Image, Command, ConfigMap, ProgramFile:
 		return slices.Contains([]addon.Function{addon.DNS, addon.VirtualAddress, addon.ServiceAddresses}, addon.Named(k.program()).Provides)
 	}
 	return k.Kind == Taints || k.Kind == Manifest
