@@ -88,17 +88,19 @@ const maxUntested = 5
 func untested(v *clusterview.View) (gaps []Gap) {
 	up := 0
 	reasons := map[string][]string{} // by subject, one for each node
+	isOfCluster := map[string]bool{}
 	for i := range v.Nodes {
 		if n := &v.Nodes[i]; n.Up {
 			up++
-			for _, fact := range n.Snapshot.FactsOf(health.Untested) {
+			for _, fact := range slices.Concat(n.Snapshot.FactsOf(health.Untested), n.Snapshot.FactsOf(health.Unjudged)) {
 				reasons[fact.Subject] = append(reasons[fact.Subject], fact.Value)
+				isOfCluster[fact.Subject] = fact.Name == health.Unjudged
 			}
 		}
 	}
 	for _, subject := range slices.Sorted(maps.Keys(reasons)) {
 		what := text.Clip(subject, 60)
-		if nodes := len(reasons[subject]); nodes < up {
+		if nodes := len(reasons[subject]); nodes < up && !isOfCluster[subject] {
 			what += " on " + text.Plural(nodes, "node")
 		}
 		gaps = append(gaps, Gap{"untested", fmt.Sprintf("%s (%s)", what, text.Clip(reasons[subject][0], 100))})

@@ -40,6 +40,7 @@ func TestCoverage(t *testing.T) {
 	}
 	compared := health.Fact{Name: health.NodesWithoutAgent, Value: "0"}
 	noProbe := health.Fact{Name: health.Untested, Subject: "pod network", Value: "no probe pod"}
+	routed := health.Fact{Name: health.Unjudged, Subject: "load balancers of 1 Service", Value: "routed"}
 	windows := health.Fact{Name: health.NodeWithoutAgent, Subject: "w1", Value: "Windows"}
 	notReady := health.Fact{Name: health.NodeWithoutAgent, Subject: "x1", Value: "not ready"}
 	complete := compactNode(all, compared)
@@ -61,6 +62,7 @@ func TestCoverage(t *testing.T) {
 		"0.2.0 on a compact node":     {nodes{worker, withoutFacts}, "Not covered: unknown (no list of checks from 1 node)."},
 		"no probe pod":                {nodes{compactNode(all, compared, noProbe)}, "Not covered: pod network (no probe pod)."},
 		"one probe pod is missing":    {nodes{complete, compactNode(all, noProbe)}, "Not covered: pod network on 1 node (no probe pod)."},
+		"one agent judges for all":    {nodes{complete, compactNode(all, routed)}, "Not covered: load balancers of 1 Service (routed)."},
 		"the comparing agent is down": {nodes{compactNode(all), {Snapshot: complete.Snapshot}}, "Not covered: whether each node has an agent."},
 		"nodes without an agent": {
 			nodes{compactNode(all, health.Fact{Name: health.NodesWithoutAgent, Value: "2"}, windows, notReady)},

@@ -96,7 +96,7 @@ func (s *services) check(ctx context.Context, r *check.Report, nodes *cluster) e
 	}
 	err := s.follow(ctx)
 	if apierrors.IsForbidden(err) {
-		r.Fact(health.Untested, "Services of type LoadBalancer", "the agent lacks the right to list and watch services")
+		r.Fact(health.Unjudged, "Services of type LoadBalancer", "the agent lacks the right to list and watch services")
 	}
 	if s.mirror == nil || s.mirror.Kept == nil {
 		return absentUnless(apierrors.IsForbidden(err))
@@ -294,6 +294,6 @@ func (o *round) reportUnjudged() {
 		}
 	}
 	if len(names) > 0 {
-		o.r.Fact(health.Untested, "load balancers of "+text.Plural(len(names), "Service"), "routed, or no node is seen to hold them: "+text.List(names, 2))
+		o.r.Fact(health.Unjudged, "load balancers of "+text.Plural(len(names), "Service"), "routed, or no node is seen to hold them: "+text.List(names, 2))
 	}
 }

@@ -175,7 +175,7 @@ func (s *site) lines() (lines []string) {
 		for _, h := range health.HoldersOf(snapshot) {
 			lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %v %s", h.Of, h.Nodes, h.From)))
 		}
-		for _, f := range snapshot.FactsOf(health.Untested) {
+		for _, f := range snapshot.FactsOf(health.Unjudged) {
 			lines = append(lines, "not covered: "+f.Subject)
 		}
 	}

@@ -141,7 +141,7 @@ func (c *checker) checkAPI(ctx context.Context, r *check.Report, nodes *cluster,
 		if t.isJudged() {
 			t.report(r.About(t.address.String(), name).Of(fault.APIAddressKind), r.Now())
 		} else if t.last != "" {
-			r.Fact(health.Untested, name, "it is not known which machine holds it")
+			r.Fact(health.Unjudged, name, "it is not known which machine holds it")
 		}
 	}
 	c.api.publish(ctx, r, func(netip.Addr) string { return health.APIAddress }, 0)

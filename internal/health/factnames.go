@@ -8,6 +8,7 @@ type FactName string
 const (
 	Checks     FactName = "checks"      // the checks that have results, separated by spaces
 	Untested   FactName = "untested"    // by what this node cannot test, such as "pod network": why
+	Unjudged   FactName = "unjudged"    // like Untested, of a part of the cluster that this node checks for all
 	CanAsk     FactName = "can-ask"     // by job for which agents are chosen: true if this one is a candidate
 	SmokeRun   FactName = "smoke-run"   // the time at which the last smoke test of this node began
 	SmokeSteps FactName = "smoke-steps" // the number of its steps; absent unless all of them have succeeded
