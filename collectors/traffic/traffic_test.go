@@ -3,6 +3,7 @@ package traffic
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/grapevine-mesh/grapevine/test/need"
@@ -18,6 +19,10 @@ func TestAddressOfTheAPI(t *testing.T) {
 			address := s.address(200)
 			if protocol == "NDP" {
 				need.IPv6(t)
+				for _, a := range s.agents { // the kernel's own link-local address cannot be used in its first second
+					s.ip(a.Host, "address flush dev eth0 scope link")
+					s.ip(a.Host, "address add fe80::%s/64 dev eth0 nodad", strings.TrimPrefix(a.Name, "n"))
+				}
 				bytes := s.outsider.Addr6.As16()
 				bytes[15] = 200
 				address = netip.AddrFrom16(bytes)
