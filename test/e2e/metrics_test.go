@@ -68,6 +68,8 @@ var queriesWithoutData = regexp.MustCompile(strings.Join([]string{
 	// The cluster has no Docker, no other etcd members and no certificates for agents, and
 	// all agents have the same clock.
 	"_docker_", "_clock_", `"clock"`, "_etcd_peer_", "_mesh_certificate_expiry",
+	// It has no virtual addresses.
+	"_traffic_",
 	// These are about problems that may not occur.
 	"_node_maintenance", "_kernel_", "_mesh_refused_total", "_apiserver_check_failed", "_etcd_alarm_active", "_time_to_full_",
 	"_loss_ratio.* > 0", "_total.* > 0$", "_service_proxy_up.* == 0",

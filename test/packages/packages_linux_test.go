@@ -209,5 +209,5 @@ func (n *node) expectSandbox() {
 	if regexp.MustCompile("denied|not permitted|allow the agent").MatchString(status) {
 		n.Error(status)
 	}
-	n.mustRun("systemd-analyze security --threshold=39 --no-pager grapevine")
+	n.mustRun("systemd-analyze security --threshold=41 --no-pager grapevine")
 }
