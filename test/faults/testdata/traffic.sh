@@ -71,6 +71,9 @@ answerers() { arping -b -c 2 -w 2 -I eth0 $1 | sed -En 's/.*:(..)\].*/\1/p' | so
 # await_answerers ADDRESS EXPRESSION
 await_answerers() { until [[ $(answerers $1) =~ ^($2)$ ]]; do :; done; }
 
+# await_known_holder waits until the agents have seen that node-1 holds the address of the shop. Only then can it be lost.
+await_known_holder() { until grapevine status node-1 | grep "holds.*$shop_address"; do sleep 1; done; }
+
 # release_api_address restarts keepalived if this node has the address, so that the other worker takes it.
 release_api_address() {
 	if ip address show eth0 | grep $api_address; then
