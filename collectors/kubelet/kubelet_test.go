@@ -148,7 +148,7 @@ func TestHealth(t *testing.T) {
 
 func TestLease(t *testing.T) {
 	const duration = 40 * time.Second
-	c := &checker{settings: *Check.Settings().(*settings)}
+	c := &checker{settings: *Check.Settings().(*settings), env: checktest.Env()}
 	for name, test := range map[string]struct {
 		age, claimed time.Duration
 		status       health.Status
@@ -163,7 +163,7 @@ func TestLease(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := checktest.Of(func(_ context.Context, r *check.Report) error {
-				c.judgeLease(r.About("lease", "lease"), kube.LeaseState{Duration: duration, Age: test.age, AgeByHolderClock: test.claimed})
+				c.judgeLease(r.About("lease", "lease"), kube.LeaseState{Duration: duration, Age: test.age, AgeByHolderClock: test.claimed}, r.Now())
 				return nil
 			}, time.Minute).Run(t)
 			if v := got.Expect("lease", test.status, test.text); len(v.Findings) > 1 {

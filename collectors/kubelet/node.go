@@ -27,10 +27,15 @@ func (c *checker) checkLease(ctx context.Context, r *check.Report) {
 		return
 	}
 	leaseAge.Set(r, lease.Age.Seconds())
-	c.judgeLease(subject, lease)
+	c.judgeLease(subject, lease, r.Now())
 }
 
-func (c *checker) judgeLease(subject *check.Subject, lease kube.LeaseState) {
+func (c *checker) judgeLease(subject *check.Subject, lease kube.LeaseState, now time.Time) {
+	mayReconnect := lease.Age > lease.Duration/2 && lease.Age < reconnectTime
+	if mayReconnect && c.hasJustLostAPIAddress(now) {
+		subject.Note("has not been renewed for %s: the address of the API has moved to another node, and the kubelet has to connect again", text.Duration(lease.Age))
+		return
+	}
 	finding := subject.Limit(lease.Age.Seconds()/lease.Duration.Seconds(), c.Thresholds.LeaseAge,
 		"has not been renewed for %[2]s: the kubelet renews it every %[3]s", text.Duration(lease.Age), text.Duration(lease.Duration/4))
 	if finding == nil && lease.AgeByHolderClock > lease.Duration {
