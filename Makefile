@@ -156,7 +156,7 @@ test-why: kubeadm-programs $(BIN)/flanneld $(BIN)/flannel-install-conf ## Ask gr
 	GRAPEVINE_TEST=why $(GO) test -count=1 -v -timeout 2h -run '^TestWhy$$/($(ONLY))' ./test/faults $(if $(INTERACTIVE),-args -commands=/dev/tty)
 
 .PHONY: test-traffic
-test-traffic: kubeadm-programs $(BIN)/keepalived.tar $(BIN)/metallb-controller $(BIN)/metallb-speaker ## Break the virtual addresses of a cluster with keepalived and MetalLB, half an hour (ONLY=api OUT=dir INTERACTIVE=1)
+test-traffic: kubeadm-programs $(BIN)/prometheus $(BIN)/keepalived.tar $(BIN)/metallb-controller $(BIN)/metallb-speaker ## Break the virtual addresses of a cluster with keepalived and MetalLB, half an hour (ONLY=api OUT=dir INTERACTIVE=1)
 	GRAPEVINE_TEST=traffic $(GO) test -count=1 -v -timeout 3h -run '^TestTraffic$$/($(ONLY))' ./test/faults \
 	  -args -out=$(abspath $(or $(OUT),$(BIN)/faults)) $(if $(INTERACTIVE),-commands=/dev/tty)
 

@@ -30,7 +30,7 @@ func TestFaults(t *testing.T) {
 	for _, f := range withoutFaults { // first, because agents report for minutes what a fault has restarted
 		c.run(t, f, all)
 	}
-	t.Run("messy-day", c.testMessyDay)
+	t.Run("messy-day", func(t *testing.T) { c.testMessyDay(t, readMessyDay(t)) })
 	var measured, unmeasured []fault
 	for _, f := range inFiles {
 		if f.onlyTestsAdvice() {

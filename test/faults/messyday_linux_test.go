@@ -15,13 +15,15 @@ import (
 // messyDay is what happens in a cluster that is not harmed by it. It is in testdata/messyday.yaml.
 type messyDay struct {
 	Prepare script
-	Begin   script // what is wrong for the whole day
-	Tasks   []struct {
-		Name string
-		Do   script
-	} // after the last one the nodes are as before the first
-	Verify script // fails if something that Begin should bring about has not happened
-	End    script // undoes Begin
+	Begin   script    // what is wrong for the whole day
+	Tasks   []dayTask // after the last one the nodes are as before the first
+	Verify  script    // fails if something that Begin should bring about has not happened
+	End     script    // undoes Begin
+}
+
+type dayTask struct {
+	Name string
+	Do   script
 }
 
 func readMessyDay(t *testing.T) messyDay {
@@ -38,8 +40,7 @@ const dayOptions = `set -e; kubectl() { command kubectl --server=https://$HOSTNA
 
 // testMessyDay fails for each critical message and each false node condition that no explanation declares as true.
 // Warnings, and causes that end before they are sent, may appear.
-func (c *cluster) testMessyDay(t *testing.T) {
-	day := readMessyDay(t)
+func (c *cluster) testMessyDay(t *testing.T, day messyDay) {
 	c.awaitRecovery(t)
 	c.startRegistry(t)
 	webhook := c.startWebhook(t)

@@ -49,7 +49,7 @@ func (c *cluster) runMatching(t *testing.T, pattern *regexp.Regexp) {
 	}
 	run("healthy-overlay", c.testHealthyOverlay)
 	run("harmless-applications", c.testHarmlessApplications)
-	run("messy-day", c.testMessyDay)
+	run("messy-day", func(t *testing.T) { c.testMessyDay(t, readMessyDay(t)) })
 	all, err := readFaults(reasonFiles...)
 	if err != nil {
 		t.Error(err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ const trafficFile = "traffic"
 type trafficDay struct {
 	Prepare   script // can be repeated
 	Harmless  []harmlessTask
+	Messy     script // comes before the messy day, which ends with the harmless tasks
 	Questions []question
 }
 
@@ -82,12 +84,23 @@ func (c *cluster) runTraffic(t *testing.T, pattern *regexp.Regexp) {
 	for _, q := range day.Questions {
 		run(q.Name, func(t *testing.T) { c.expectAnswer(t, q) })
 	}
+	run("messy-day", func(t *testing.T) { c.testMessyDay(t, day.messyDay(t)) })
 	for _, f := range faults {
 		run(f.Name, func(t *testing.T) {
 			try.Must(t, c.inject(t.Context(), f.Prepare))
 			c.lookForReason(t, f)
 		})
 	}
+}
+
+// messyDay returns the usual one, with the harmless tasks among its own.
+func (day *trafficDay) messyDay(t *testing.T) messyDay {
+	messy := readMessyDay(t)
+	messy.Prepare = slices.Concat(messy.Prepare, day.Messy)
+	for _, task := range day.Harmless {
+		messy.Tasks = append(messy.Tasks, dayTask{task.Name, slices.Concat(task.Do, task.Undo)})
+	}
+	return messy
 }
 
 // expectNoFinding fails for each finding of any agent, unless busy processors explain it.

@@ -40,6 +40,9 @@ harmless:
       - cp-1: create_shop; await_known_holder
     undo: {cp-1: create_shop}
 
+# The address of the shop has to move when node-1 reboots.
+messy: {cp-1: "announce_from node-1,node-2"}
+
 # The line about DNS depends on where the scheduler has put its pods.
 questions:
   - name: can-stop-with-standby
