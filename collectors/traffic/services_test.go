@@ -129,7 +129,7 @@ func TestServices(t *testing.T) {
 		prober = "n3"
 	}
 	k.await("default/shop [n1]", problem("closed-node-port",
-		fmt.Sprintf("is held by a node whose node port does not answer: %s gets no connection to port %s of n1, but to the same port of its own", prober, port[1:])))
+		fmt.Sprintf("is held by a node whose node port does not answer: %s cannot connect to port %s of n1, although that port answers on %[1]s", prober, port[1:])))
 	k.listen(n1, port)
 	k.await("default/shop [n1]")
 

@@ -117,7 +117,7 @@ func (o *round) checkPorts() {
 			continue
 		}
 		if subject := o.aboutAddress(h.service, h.address); subject != nil {
-			subject.Critical("is held by a node whose node port does not answer: %s gets no connection to port %s of %s, but to the same port of its own", prober, port, holder).
+			subject.Critical("is held by a node whose node port does not answer: %s cannot connect to port %s of %s, although that port answers on %[1]s", prober, port, holder).
 				Is(fault.ClosedNodePort).HarmSince(closed.since).Suspects(fault.Service, holder).Suspects(fault.Overlay, holder).Suspects(fault.Silent, holder)
 		}
 	}

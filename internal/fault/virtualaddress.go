@@ -55,7 +55,7 @@ var APIAddressKind = &Kind{
 	ChangedBy:   []Thing{VirtualAddressSetup},
 	Placeholder: "ADDRESS",
 	Steps: []Step{
-		{Does: Look, Text: "Read the log of the program that announces {subject}, such as keepalived or kube-vip, on the nodes of the control plane"},
+		{Does: Look, Text: "Read the log of the program that announces {subject}, such as keepalived or kube-vip, on the node that has held it last"},
 		{Text: "Until the address is back, give kubectl the address of one API server with --server"},
 	},
 	Forms: map[Form]Variant{
