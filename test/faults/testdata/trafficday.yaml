@@ -40,8 +40,11 @@ harmless:
       - cp-1: create_shop; await_known_holder
     undo: {cp-1: create_shop}
 
-# The address of the shop has to move when node-1 reboots.
-messy: {cp-1: "announce_from node-1,node-2"}
+# The address of the shop has to move when node-1 reboots, and pods need a place while no worker takes them.
+messy:
+  cp-1: |
+    announce_from node-1,node-2
+    kubectl patch node cp-1 --patch='{"spec": {"taints": []}}'
 
 # The line about DNS depends on where the scheduler has put its pods.
 questions:
