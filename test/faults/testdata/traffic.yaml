@@ -120,7 +120,7 @@
       replace_pods metallb-system component=speaker
   heal:
     cp-1: |
-      metallb rollout undo daemonset/speaker
+      if metallb get daemonset speaker --output=yaml | grep no-such-flag; then metallb rollout undo daemonset/speaker; fi
       replace_pods metallb-system component=speaker
       await_answerers $shop_address 02
   stays: 45s
