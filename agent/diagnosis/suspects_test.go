@@ -111,6 +111,19 @@ func TestWarningBehindWhatWorks(t *testing.T) {
 	})
 }
 
+func TestOtherNodesDoNotStopALocalProgram(t *testing.T) {
+	expectOutlines(t, map[string]outlined{
+		"a disk elsewhere": {`
+			0s n1 critical etcd-disk /var/lib/etcd
+			1m n2 critical cri socket`,
+			"etcd-disk n1, cri n2"},
+		"a disk of the same node": {`
+			0s n2 critical etcd-disk /var/lib/etcd
+			1m n2 critical cri socket`,
+			"etcd-disk n2 (cri n2)"},
+	})
+}
+
 func TestGuessSaysSo(t *testing.T) {
 	for lines, isGuess := range map[string]bool{
 		"0s n2 warning link eth0\n 5m n2 critical host-network n3":                                  false,

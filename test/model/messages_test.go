@@ -110,18 +110,20 @@ func (c *cluster) checkMessages() {
 }
 
 // explanations returns what the diagnosis may take for the cause of a thing. It guesses that what begins during a fault
-// of etcd's disks follows from that.
+// of etcd's disks follows from that; for the programs of a node, only if that disk is on it.
 func explanations(th thing) []thing {
 	switch th.kind {
 	case etcdDisk:
 		return nil
 	case kubelet:
-		return append(thingsOf([]*kind{etcdDisk}), thing{runtime, th.node})
+		return []thing{{etcdDisk, th.node}, {runtime, th.node}}
+	case runtime:
+		return []thing{{etcdDisk, th.node}}
 	}
 	return thingsOf([]*kind{etcdDisk})
 }
 
-// isCause holds while a thing is broken, its agent runs, and nothing else may explain it. A partition may explain anything.
+// isCause holds while a thing is broken, its agent runs, and nothing else may explain it. A partition may explain what uses the network.
 func (c *cluster) isCause(th thing) condition {
 	var explained []period
 	for _, other := range explanations(th) {
@@ -130,7 +132,9 @@ func (c *cluster) isCause(th thing) condition {
 		}
 	}
 	for _, p := range c.partitions {
-		explained = append(explained, period{p.from, p.to + recoveryTime})
+		if th.kind != kubelet && th.kind != runtime {
+			explained = append(explained, period{p.from, p.to + recoveryTime})
+		}
 	}
 	return c.broken(th).and(steadily(c.runs(th.node))).and(not(during(explained)))
 }
