@@ -138,7 +138,7 @@ func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []Chan
 		isRelated := isOwn || slices.Contains(h.things, t.Thing)
 		reaches := isFailing || t.AffectsCluster()
 		isListed := slices.ContainsFunc(hints, func(c ChangeHint) bool { return c.Key == t.Key })
-		if !isRelated || !reaches || isListed {
+		if !isRelated || !reaches || isListed || h.isOlder(node, t) {
 			continue
 		}
 		// A program that exits with an error has been started, and has read its files.
@@ -153,6 +153,13 @@ func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []Chan
 		return others
 	}
 	return hints
+}
+
+// isOlder reports whether a node had the problem before a change, such as a reboot, after which its agent found it anew.
+func (h *hintSearch) isOlder(node string, t *change.Trial) bool {
+	return len(t.Older) > 0 && slices.ContainsFunc(h.group.problems, func(p *problem) bool {
+		return p.Node == node && slices.Contains(t.Older, change.IDOfProblem(&p.Result))
+	})
 }
 
 // beganDuring reports whether the problem began after a change had taken effect, and before it had been seen to work.

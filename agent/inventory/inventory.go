@@ -22,7 +22,6 @@ import (
 	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 	"github.com/grapevine-mesh/grapevine/internal/base/savedfile"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
-	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
@@ -68,7 +67,7 @@ type Tracker struct {
 
 	mu         sync.Mutex   // guards what follows
 	reported   health.Facts // what checks know of the setup
-	problems   []problem
+	problems   []health.Result
 	facts      health.Facts
 	lastChange time.Time // zero: none is shared
 	hasTrials  bool
@@ -77,10 +76,8 @@ type Tracker struct {
 	unfinished health.Facts           // while a scan takes too long
 }
 
-type problem struct {
-	check, subject string
-	status         health.Status
-	form           fault.Form
+func isSameProblem(a, b health.Result) bool {
+	return a.Check == b.Check && a.Subject == b.Subject && a.Status == b.Status && a.Form == b.Form
 }
 
 // New returns a Tracker. It opens no file.
@@ -145,14 +142,14 @@ func (t *Tracker) Complete(s *health.Snapshot) {
 			others = append(others, f)
 		}
 	}
-	var problems []problem
+	var problems []health.Result
 	for i := range s.Results {
 		if r := &s.Results[i]; r.Status != health.OK {
-			problems = append(problems, problem{r.Check, r.Subject, r.Status, r.Form})
+			problems = append(problems, *r)
 		}
 	}
 	t.mu.Lock()
-	needsScan := !slices.Equal(problems, t.problems) || !slices.Equal(reported, t.reported)
+	needsScan := !slices.EqualFunc(problems, t.problems, isSameProblem) || !slices.Equal(reported, t.reported)
 	needsScan = needsScan || slices.ContainsFunc(t.missed, (*nodefiles.HangError).IsOver)
 	needsScan = needsScan || t.clockStepLocked(time.Now()) != 0
 	t.problems = problems
@@ -202,6 +199,7 @@ func (t *Tracker) Scan() {
 	for _, f := range t.reported {
 		found.addReported(f)
 	}
+	t.lastGood.noteProblems(t.problems, now)
 	t.mu.Unlock()
 	files, missed := t.cfg.Files.Track()
 	files.Patience = pathPatience
@@ -248,7 +246,7 @@ func (t *Tracker) clockStepLocked(now time.Time) time.Duration {
 // followTrials takes in the edits that a scan has found, and returns the facts about what differs from the last good state.
 func (t *Tracker) followTrials(lastScan, now time.Time) health.Facts {
 	good := t.lastGood
-	o := &observation{now: now, lastScan: lastScan, watched: good.loaded}
+	o := &observation{now: now, lastScan: lastScan, watched: good.loaded, older: good.older}
 	for _, edit := range t.state.edits {
 		good.add(edit, t.state.Items[change.Subject(edit.Kind, edit.Name)], o)
 	}

@@ -12,6 +12,9 @@ import (
 const (
 	maxTrials       = 64
 	maxSharedTrials = 16
+	maxProblems     = 16
+	// lastingTime tells a problem from the programs that stop while a node shuts down.
+	lastingTime = 30 * time.Second
 )
 
 // sandboxes are the processes that a runtime starts for each new pod. CRI-O has no pause container.
@@ -22,6 +25,8 @@ var sandboxes = []string{"pause", "conmon"}
 type lastGood struct {
 	Version int      `json:"version"`
 	Trials  []*trial `json:"trials"` // the oldest first
+	// Problems had lasted at the last scan. No change that the next run of the agent finds is their reason.
+	Problems []change.ProblemID `json:"problems,omitempty"`
 }
 
 // observation is what is known at a scan.
@@ -31,6 +36,17 @@ type observation struct {
 	watched  time.Time              // since when this agent runs its checks
 	starts   map[string][]time.Time // of the processes that matter, by name and the oldest first
 	onsets   []time.Time            // when the present problems of the cluster have begun
+	older    []change.ProblemID     // the problems that this node had when the agent last stopped
+}
+
+// noteProblems keeps those of the node's results that have lasted.
+func (g *lastGood) noteProblems(results []health.Result, now time.Time) {
+	g.Problems = nil
+	for i := range results {
+		if r := &results[i]; r.Status.WorseThan(health.Unknown) && now.Sub(r.Since) >= lastingTime && len(g.Problems) < maxProblems {
+			g.Problems = append(g.Problems, change.IDOfProblem(r))
+		}
+	}
 }
 
 // add takes in an edit that a scan has found. after is zero if the thing is gone.

@@ -44,6 +44,7 @@ func (s *story) scan() {
 	for _, r := range s.results {
 		s.onsets = append(s.onsets, r.Since)
 	}
+	s.good.noteProblems(s.results, s.now)
 	s.good.observe(&s.observation)
 	s.lastScan = s.now
 }
@@ -97,7 +98,18 @@ func (s *story) restartAgent() *story {
 	s.good.save()
 	s.good = loadLastGood(s.good.path, log.NewNopLogger(), s.now)
 	s.watched = s.now
+	s.older = s.good.older
 	return s
+}
+
+// reboot takes two minutes, of which the second passes before the agent starts.
+func (s *story) reboot() *story {
+	booted := s.now.Add(time.Minute)
+	s.now = booted.Add(time.Minute)
+	s.results = nil
+	s.restartAgent()
+	s.good.add(itemEdit{Change: change.Change{Key: change.ParseKey("boot machine"), Time: booted}, before: plainItem("1")}, plainItem("2"), &s.observation)
+	return s.wait(time.Second)
 }
 
 // hints returns all changes that the diagnosis shows.
@@ -227,6 +239,17 @@ func TestHintIsTheDifferenceFromTheLastGoodState(t *testing.T) {
 		},
 		"a reboot that has gone well": {
 			func(s *story) { s.set("boot machine", "2").wait(7 * time.Minute).stop("etcd").fail(etcdStopped) }, "",
+		},
+		"a problem from before the reboot": {
+			func(s *story) { s.fail(etcdStopped).wait(time.Minute).reboot().fail(etcdStopped) }, "",
+		},
+		"another problem before the reboot": {
+			func(s *story) { s.fail(runtimeErrs).wait(time.Minute).reboot().fail(etcdStopped) },
+			"machine on n1 (1 to 2), 61 s before the problem",
+		},
+		"a program that has stopped for the reboot, and does not start": {
+			func(s *story) { s.fail(etcdStopped).reboot().fail(etcdStopped) },
+			"machine on n1 (1 to 2), 61 s before the problem",
 		},
 		"new certificates, and the manifest is moved away": {
 			func(s *story) {

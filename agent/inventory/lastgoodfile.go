@@ -10,6 +10,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/savedfile"
+	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 const lastGoodVersion = 1
@@ -20,6 +21,7 @@ type lastGoodFile struct {
 	path       string
 	logger     log.Logger
 	loaded     time.Time
+	older      []change.ProblemID // Problems, as loaded
 	saved      []byte
 	saveFailed bool
 }
@@ -31,6 +33,8 @@ func loadLastGood(path string, logger log.Logger, now time.Time) *lastGoodFile {
 		level.Warn(logger).Log("msg", "changes from before this start will not be shown beside causes", "file", path, "err", err)
 	} else if saved.Version == lastGoodVersion {
 		f.Trials = slices.DeleteFunc(saved.Trials, func(t *trial) bool { return t == nil })
+		f.Problems = saved.Problems
+		f.older = saved.Problems
 	}
 	f.saved, _ = json.Marshal(f.lastGood) // its times were read from JSON
 	for _, t := range f.Trials {

@@ -33,6 +33,9 @@ type trial struct {
 func newTrial(edit itemEdit, effect change.Effect, o *observation) *trial {
 	t := &trial{Good: edit.before}
 	t.Trial = change.Trial{Change: edit.Change, Thing: effect.Thing, Earliest: earliest(edit.Change, o), ReadAtStart: len(effect.Readers) > 0}
+	if t.Earliest.Before(o.watched) {
+		t.Older = o.older
+	}
 	if effect.AtOnce {
 		t.AtOnce = o.trialFrom(t.Earliest, t.Time)
 		if t.Kind == change.Manifest || t.Kind == change.ConfigMap {

@@ -37,6 +37,17 @@ type Trial struct {
 	Restart time.Time `json:"restart,omitzero"` // when the program has started with the change, if it was seen
 	// ReadAtStart is set if a program reads the thing when it starts. One that exits at once is never seen to run.
 	ReadAtStart bool `json:"read_at_start,omitempty"`
+
+	// Older has the problems that the node had before the change, and that seem new because its agent has restarted.
+	Older []ProblemID `json:"older,omitempty"`
+}
+
+// ProblemID stands for a check and its subject.
+type ProblemID uint32
+
+// IDOfProblem is the same in all versions.
+func IDOfProblem(r *health.Result) ProblemID {
+	return ProblemID(crc32.ChecksumIEEE([]byte(r.Check + " " + r.Subject)))
 }
 
 // Period is a span of time.
