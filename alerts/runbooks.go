@@ -5,8 +5,9 @@ package alerts
 import (
 	"embed"
 	"io/fs"
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 //go:embed runbooks/*.md
@@ -19,7 +20,7 @@ func Runbook(name string) (string, error) {
 }
 
 // linkToManual matches a link to a page that agents do not have. Runbooks name its file instead.
-var linkToManual = regexp.MustCompile(`\[[^\]]+\]\(\.\./\.\./([^)]+)\)`)
+var linkToManual = lazy.MustCompile(`\[[^\]]+\]\(\.\./\.\./([^)]+)\)`)
 
 // Names lists all runbooks.
 func Names() (names []string) {
@@ -31,7 +32,7 @@ func Names() (names []string) {
 }
 
 // mark matches the lines between which `make docs` writes.
-var mark = regexp.MustCompile(`(?m)^<!-- .* -->\n`)
+var mark = lazy.MustCompile(`(?m)^<!-- .* -->\n`)
 
 func withoutMarks(text string) string {
 	return strings.ReplaceAll(mark.ReplaceAllString(text, ""), "\n\n\n", "\n\n")

@@ -4,9 +4,9 @@ package advice
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
@@ -58,7 +58,7 @@ func NamesSubject(kind *fault.Kind) bool {
 	return slices.ContainsFunc(kind.Steps, func(s fault.Step) bool { return ofSubject.MatchString(s.Text + s.Command) })
 }
 
-var ofSubject = regexp.MustCompile(`\{(subject|host|namespace|name)\}`)
+var ofSubject = lazy.MustCompile(`\{(subject|host|namespace|name)\}`)
 
 // For returns what to do about a cause, in this order, and what to avoid.
 func For(c *Cause) (steps []Step, avoid string) {

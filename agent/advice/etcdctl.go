@@ -2,9 +2,9 @@ package advice
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
@@ -17,7 +17,7 @@ const shellWord = `([\w.:/@%+=,\[\]-]|'[^']*'|\\')*`
 const execInContainer = `crictl exec \$\(crictl ps -q --name '\^[a-z0-9-]+\$'\) `
 
 // plainEtcdctl matches the command that a node reports, if that is only etcdctl with the flags for a connection.
-var plainEtcdctl = regexp.MustCompile(`^(` + execInContainer + `)?etcdctl( --(cacert|cert|key|endpoints)=` + shellWord + `)*$`)
+var plainEtcdctl = lazy.MustCompile(`^(` + execInContainer + `)?etcdctl( --(cacert|cert|key|endpoints)=` + shellWord + `)*$`)
 
 // etcdctl returns the command that reaches the member that the cause is about.
 func (c *Cause) etcdctl(node *Node) string {

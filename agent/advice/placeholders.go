@@ -3,19 +3,19 @@ package advice
 import (
 	"cmp"
 	"net"
-	"regexp"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
 // placeholder matches an action such as {restart kubelet}, or a value such as {node}.
-var placeholder = regexp.MustCompile(`\{[a-zA-Z -]+\}`)
+var placeholder = lazy.MustCompile(`\{[a-zA-Z -]+\}`)
 
 // valueOrBlank also matches a blank such as UNIT.
-var valueOrBlank = regexp.MustCompile(placeholder.String() + `|\b[A-Z]{2,}\b`)
+var valueOrBlank = lazy.MustCompile(placeholder.String() + `|\b[A-Z]{2,}\b`)
 
 // resolved is a template whose actions are replaced by commands. It has the worst effect of these.
 type resolved struct {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
@@ -207,7 +207,7 @@ func (d *decoder) decodeScalar(n *yaml.Node, path string, v reflect.Value) {
 
 // secondsWithoutUnit are the keys whose durations may be a number of seconds below 1000. Elsewhere, and from
 // 1000 up, such a number could be milliseconds or days.
-var secondsWithoutUnit = regexp.MustCompile(`\.(interval|timeout)$`)
+var secondsWithoutUnit = lazy.MustCompile(`\.(interval|timeout)$`)
 
 // setDuration reports whether the node has a duration.
 func setDuration(n *yaml.Node, path string, v reflect.Value) bool {

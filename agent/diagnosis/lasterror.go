@@ -1,11 +1,11 @@
 package diagnosis
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -159,7 +159,7 @@ func isAlphanumericAt(line string, i int) bool {
 }
 
 // varying matches what differs between two occurrences of one error.
-var varying = regexp.MustCompile(strings.Join([]string{
+var varying = lazy.MustCompile(strings.Join([]string{
 	`\d{4}[-/]\d\d[-/]\d\d`,                                        // date
 	`\d\d:\d\d:\d\d([.,]\d+)?`,                                     // time
 	`\b(\d+h)?(\d+m)?\d+(\.\d+)?(ns|µs|ms|s)\b`,                    // duration

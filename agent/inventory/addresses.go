@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
 )
 
 // hostInterface matches the interfaces of the node itself. Those of pods and Services come and go.
-var hostInterface = regexp.MustCompile(`^(eth|en[opsxPX]|em\d|bond|team|vlan|br\d|wl|wg|tailscale|ib)`)
+var hostInterface = lazy.MustCompile(`^(eth|en[opsxPX]|em\d|bond|team|vlan|br\d|wl|wg|tailscale|ib)`)
 
 // device is a network interface of the node itself.
 type device struct {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 	"github.com/grapevine-mesh/grapevine/internal/view/change"
@@ -82,7 +83,7 @@ func ownNames(files nodefiles.Files) []string {
 }
 
 // ownSetting matches the settings that have another value on each node.
-var ownSetting = regexp.MustCompile(`(?i)(provider-?id|pod-?cidr|node-ip|hostname-override)(?:=|"?: *)"?[^\s"']+`)
+var ownSetting = lazy.MustCompile(`(?i)(provider-?id|pod-?cidr|node-ip|hostname-override)(?:=|"?: *)"?[^\s"']+`)
 
 // commonChecksum is like checksum, but the same on nodes whose files differ only in comments, spacing, and what is their own.
 // Agents of all later versions must get the same value.

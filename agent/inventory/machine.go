@@ -3,13 +3,13 @@ package inventory
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
@@ -23,7 +23,7 @@ var sysctls = []string{
 	"net.ipv4.neigh.default.gc_thresh3", "fs.inotify.max_user_instances", "kernel.pid_max", "vm.overcommit_memory",
 }
 
-var prettyName = regexp.MustCompile(`(?m)^PRETTY_NAME=["']?([^"'\n]+)`)
+var prettyName = lazy.MustCompile(`(?m)^PRETTY_NAME=["']?([^"'\n]+)`)
 
 // OperatingSystem returns the name of the distribution, such as "Debian GNU/Linux 13 (trixie)"; empty if it is not known.
 func OperatingSystem(files nodefiles.Files) string {

@@ -3,12 +3,12 @@ package inventory
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
@@ -31,9 +31,9 @@ var harmless = []string{
 }
 
 var (
-	settingName = regexp.MustCompile(`^(--)?[A-Za-z][\w./-]{0,100}$`)
-	plainValue  = regexp.MustCompile(`^[\w./:,=+@-]{1,150}$`)
-	assignment  = regexp.MustCompile(`(?m)^([A-Za-z_]{1,50})[ \t]*=[ \t]*([^=\s].*|)$`)
+	settingName = lazy.MustCompile(`^(--)?[A-Za-z][\w./-]{0,100}$`)
+	plainValue  = lazy.MustCompile(`^[\w./:,=+@-]{1,150}$`)
+	assignment  = lazy.MustCompile(`(?m)^([A-Za-z_]{1,50})[ \t]*=[ \t]*([^=\s].*|)$`)
 )
 
 // parsed collects the values of a file by name. They may be secret.

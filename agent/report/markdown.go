@@ -1,17 +1,17 @@
 package report
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
 var (
 	// plainWord matches a word or a number that means nothing in Markdown, and of which GitHub makes no link or mention.
-	plainWord = regexp.MustCompile(`^([A-Za-z]+('[a-z]+)?|\d{1,6}(\.\d{1,3})?|\d\d:\d\d|\d{4}-\d\d-\d\d|%)$`)
+	plainWord = lazy.MustCompile(`^([A-Za-z]+('[a-z]+)?|\d{1,6}(\.\d{1,3})?|\d\d:\d\d|\d{4}-\d\d-\d\d|%)$`)
 	// punctuated matches a word apart from the punctuation of the sentence around it.
-	punctuated = regexp.MustCompile(`^(\(?)(.+?)(\)?[,;:.]?)$`)
+	punctuated = lazy.MustCompile(`^(\(?)(.+?)(\)?[,;:.]?)$`)
 )
 
 // markdownText returns a sentence from a node as Markdown that is only text: all but plain words are code. Backslashes

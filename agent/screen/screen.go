@@ -2,10 +2,10 @@
 package screen
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -31,7 +31,7 @@ const (
 	reset     = codeBegin + "0" + codeEnd
 )
 
-var codes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+var codes = lazy.MustCompile(`\x1b\[[0-9;]*m`)
 
 func (s Screen) paint(code, text string) string {
 	if !s.Color || text == "" {

@@ -1,8 +1,9 @@
 package screen
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // Wrap breaks a line between words where it is too long for the screen. The lines that follow begin with indent.
@@ -48,7 +49,7 @@ func wrap(line, indent string, limit int) []string {
 // indentOf returns the spaces with which a line begins.
 func indentOf(line string) string { return line[:len(line)-len(strings.TrimLeft(line, " "))] }
 
-var numberWithUnit = regexp.MustCompile(`(\d) (%|[a-zA-Z]{1,3}\b)`)
+var numberWithUnit = lazy.MustCompile(`(\d) (%|[a-zA-Z]{1,3}\b)`)
 
 // splitWords splits a line at its spaces, except for those between a number and its unit.
 func splitWords(line string) []string {

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/exposition"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // filter is what the parameters of a scrape select: node=, shard= and collect[]=. The
@@ -31,7 +31,7 @@ func (f filter) causes() bool { return len(f.nodes) == 0 && len(f.checks) == 0 &
 // String returns the same text for filters that select the same.
 func (f filter) String() string { return fmt.Sprintf("%q %v %q", f.nodes, f.shard, f.checks) }
 
-var checkName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,62}$`)
+var checkName = lazy.MustCompile(`^[a-z][a-z0-9_-]{0,62}$`)
 
 // parseFilter reads the query. Nodes and checks that are not known select nothing,
 // because other versions may have them.

@@ -2,10 +2,10 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 )
@@ -32,7 +32,7 @@ func expandArgFiles(args []string) ([]string, error) {
 }
 
 // flagWithSpace matches the beginning of "--flag value".
-var flagWithSpace = regexp.MustCompile(`^(--?[\w.-]+)[\s\p{Zs}]+`)
+var flagWithSpace = lazy.MustCompile(`^(--?[\w.-]+)[\s\p{Zs}]+`)
 
 // parseArgFile reads one argument, or one flag with its value, from each line. Lines that begin with # are comments.
 func parseArgFile(content string) (args []string) {

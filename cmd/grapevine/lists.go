@@ -3,13 +3,13 @@ package main
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/prometheus/common/model"
 	"github.com/spf13/pflag"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/namelist"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 )
@@ -104,7 +104,7 @@ func urlsFlag[T any](flags *pflag.FlagSet, target *[]T, parse func(string) (T, e
 }
 
 // urlSeparator does not match a comma within a URL, as in ?tags=a,b.
-var urlSeparator = regexp.MustCompile(`[,;]+(\s|$|[a-zA-Z+]+://)`)
+var urlSeparator = lazy.MustCompile(`[,;]+(\s|$|[a-zA-Z+]+://)`)
 
 // splitURLs returns the URLs of one line. Spaces, commas and semicolons separate them.
 func splitURLs(line string) []string {
@@ -112,7 +112,7 @@ func splitURLs(line string) []string {
 }
 
 // agentAddress matches one entry in a list of agents. A comma in a password separates nothing.
-var agentAddress = regexp.MustCompile(`(\w+://[^/\s]*@)?[^,;\s]+`)
+var agentAddress = lazy.MustCompile(`(\w+://[^/\s]*@)?[^,;\s]+`)
 
 // parseAgentURLs reads a list of agents that are separated by commas, semicolons or spaces.
 func parseAgentURLs(list string) ([]*url.URL, error) {

@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/spf13/cobra"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/logging"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -88,7 +88,7 @@ func runs(a action) func(*cobra.Command, []string) error {
 	}
 }
 
-var continuedLine = regexp.MustCompile(`\n\s+`)
+var continuedLine = lazy.MustCompile(`\n\s+`)
 
 // printError prints one line for each mistake. Indented lines continue the one before.
 func printError(stderr io.Writer, err error) {

@@ -1,10 +1,10 @@
 package main
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/grapevine-mesh/grapevine/agent/screen"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // markdownWriter lays out a runbook for a terminal.
@@ -31,7 +31,7 @@ func layoutMarkdown(text string, to screen.Screen) string {
 }
 
 // listMark is the beginning of an item in a list.
-var listMark = regexp.MustCompile(`^ *([-*]|\d+\.) +`)
+var listMark = lazy.MustCompile(`^ *([-*]|\d+\.) +`)
 
 func (w *markdownWriter) add(line string) {
 	content := strings.TrimSpace(line)

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/grapevine-mesh/grapevine/agent/screen"
 	"github.com/grapevine-mesh/grapevine/alerts"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 func runbookCommand() *cobra.Command {
@@ -65,4 +65,4 @@ func readRunbook(name string, to screen.Screen) (string, error) {
 }
 
 // runbookLink matches a link to another runbook.
-var runbookLink = regexp.MustCompile(`\[[^]]+\]\(([\w-]+)\.md\)`)
+var runbookLink = lazy.MustCompile(`\[[^]]+\]\(([\w-]+)\.md\)`)

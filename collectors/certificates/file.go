@@ -8,10 +8,10 @@ import (
 	"encoding/pem"
 	"errors"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
@@ -31,7 +31,7 @@ type file struct {
 }
 
 // embedded finds certificates and keys in a kubeconfig, in YAML or JSON.
-var embedded = regexp.MustCompile(`(?:certificate-authority|client-certificate|client-key)-data"?:\s*"?([A-Za-z0-9+/=]+)`)
+var embedded = lazy.MustCompile(`(?:certificate-authority|client-certificate|client-key)-data"?:\s*"?([A-Za-z0-9+/=]+)`)
 
 // parse reads the certificates of a file in PEM or DER form or of a kubeconfig, and compares the leaf with
 // its key.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
@@ -24,16 +24,16 @@ const extension = `\.(?:crt|pem|cert|cer|conf|kubeconfig)`
 
 var (
 	// reference finds the paths of certificates, and of more configuration files.
-	reference = regexp.MustCompile(`/[\pL\pN_./@+-]+` + extension + `\b`)
+	reference = lazy.MustCompile(`/[\pL\pN_./@+-]+` + extension + `\b`)
 	// delimitedReference finds paths with spaces and other special characters: in quotes, or as the value of a
 	// flag or key that ends with its line.
-	delimitedReference = regexp.MustCompile(`(?m)"(/[^"\n]+` + extension + `)"|'(/[^'\n]+` + extension + `)'|(?:=|: )(/[^"'\n]+` + extension + `)["']?$`)
+	delimitedReference = lazy.MustCompile(`(?m)"(/[^"\n]+` + extension + `)"|'(/[^'\n]+` + extension + `)'|(?:=|: )(/[^"'\n]+` + extension + `)["']?$`)
 	// configReference finds the configuration files and kubeconfigs of components, which may have any name.
-	configReference = regexp.MustCompile(`(?:--config|--config-file|--openshift-config|ETCD_CONFIG_FILE|kubeconfig"?)[=:\s]+["']?(/[^\s"',}]+)`)
+	configReference = lazy.MustCompile(`(?:--config|--config-file|--openshift-config|ETCD_CONFIG_FILE|kubeconfig"?)[=:\s]+["']?(/[^\s"',}]+)`)
 	// publicCAs matches the bundles of the operating system. They are large, and Go cannot parse all their certificates.
-	publicCAs = regexp.MustCompile(`/(?:ca-certificates\.crt|tls-ca-bundle\.pem|(?:trusted-ca-bundle|tls/certs)/ca-bundle\.crt)$`)
+	publicCAs = lazy.MustCompile(`/(?:ca-certificates\.crt|tls-ca-bundle\.pem|(?:trusted-ca-bundle|tls/certs)/ca-bundle\.crt)$`)
 	// fileName matches the names of such files, whatever is before the extension.
-	fileName = regexp.MustCompile(`(?i)` + extension + `$`)
+	fileName = lazy.MustCompile(`(?i)` + extension + `$`)
 )
 
 // findReferences returns the paths that a configuration file names.

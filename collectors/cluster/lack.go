@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	resourcehelper "k8s.io/component-helpers/resource"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
@@ -25,10 +25,10 @@ const (
 
 // The reasons for which the scheduler rejects a node.
 var (
-	closedReasons  = regexp.MustCompile(`taint|tolerate|were unschedulable|^no nodes available`)
-	selectorReason = regexp.MustCompile(`node affinity/selector|match node selector|satisfy plugin`)
-	roomReasons    = regexp.MustCompile(`^(Insufficient (cpu|memory|ephemeral-storage)|Too many pods)$`)
-	ownReasons     = regexp.MustCompile(`affinity|topology spread|free ports|volume zone|available disk|ReadWriteOncePod|not found|being deleted`)
+	closedReasons  = lazy.MustCompile(`taint|tolerate|were unschedulable|^no nodes available`)
+	selectorReason = lazy.MustCompile(`node affinity/selector|match node selector|satisfy plugin`)
+	roomReasons    = lazy.MustCompile(`^(Insufficient (cpu|memory|ephemeral-storage)|Too many pods)$`)
+	ownReasons     = lazy.MustCompile(`affinity|topology spread|free ports|volume zone|available disk|ReadWriteOncePod|not found|being deleted`)
 )
 
 // findLack reads a message such as "0/3 nodes are available: 1 Insufficient cpu, 2 Insufficient memory." Of the nodes

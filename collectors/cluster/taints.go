@@ -1,33 +1,33 @@
 package cluster
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
 // remover is a program that removes a taint when it has set a node up.
 type remover struct {
-	keys      *regexp.Regexp // of its taints
+	keys      *lazy.Regexp // of its taints
 	name      string
-	workloads *regexp.Regexp // their names; nil: not known
+	workloads *lazy.Regexp // their names; nil: not known
 }
 
 // removers has the known programs, and then how the taints of other ones are usually named.
 var removers = []remover{
-	{regexp.MustCompile(`^node\.cloudprovider\.kubernetes\.io/uninitialized$`), "the cloud controller manager", regexp.MustCompile(`cloud-(controller|provider|node-manager)|(^|-)(ccm|cpi)$`)},
-	{regexp.MustCompile(`^node\.cilium\.io/agent-not-ready$`), "Cilium", regexp.MustCompile(`^cilium(-operator)?$`)},
-	{regexp.MustCompile(`^ebs\.csi\.aws\.com/agent-not-ready$`), "the EBS CSI driver", regexp.MustCompile(`^ebs-csi-node$`)},
-	{regexp.MustCompile(`^efs\.csi\.aws\.com/agent-not-ready$`), "the EFS CSI driver", regexp.MustCompile(`^efs-csi-node$`)},
-	{regexp.MustCompile(`^cni\.istio\.io/not-ready$`), "the CNI plugin of Istio", regexp.MustCompile(`^istio-cni-node$`)},
-	{regexp.MustCompile(`^karpenter\.sh/unregistered$`), "Karpenter", regexp.MustCompile(`^karpenter$`)},
-	{regexp.MustCompile(`^node\.cluster\.x-k8s\.io/uninitialized$`), "Cluster API", nil},
-	{regexp.MustCompile(`(?i)not-?ready$|uninitialized$|unregistered$|^(startup|ignore)-taint\.|^readiness\.k8s\.io/`), "an add-on", nil},
+	{lazy.MustCompile(`^node\.cloudprovider\.kubernetes\.io/uninitialized$`), "the cloud controller manager", lazy.MustCompile(`cloud-(controller|provider|node-manager)|(^|-)(ccm|cpi)$`)},
+	{lazy.MustCompile(`^node\.cilium\.io/agent-not-ready$`), "Cilium", lazy.MustCompile(`^cilium(-operator)?$`)},
+	{lazy.MustCompile(`^ebs\.csi\.aws\.com/agent-not-ready$`), "the EBS CSI driver", lazy.MustCompile(`^ebs-csi-node$`)},
+	{lazy.MustCompile(`^efs\.csi\.aws\.com/agent-not-ready$`), "the EFS CSI driver", lazy.MustCompile(`^efs-csi-node$`)},
+	{lazy.MustCompile(`^cni\.istio\.io/not-ready$`), "the CNI plugin of Istio", lazy.MustCompile(`^istio-cni-node$`)},
+	{lazy.MustCompile(`^karpenter\.sh/unregistered$`), "Karpenter", lazy.MustCompile(`^karpenter$`)},
+	{lazy.MustCompile(`^node\.cluster\.x-k8s\.io/uninitialized$`), "Cluster API", nil},
+	{lazy.MustCompile(`(?i)not-?ready$|uninitialized$|unregistered$|^(startup|ignore)-taint\.|^readiness\.k8s\.io/`), "an add-on", nil},
 }
 
 // removerOf returns nil for a taint that no program is known to remove.

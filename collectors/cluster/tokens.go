@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"k8s.io/client-go/util/keyutil"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/kube"
 )
@@ -66,7 +66,7 @@ type publicKey struct {
 
 // ownTokenErrors are the answers to a TokenReview that concern one token or one request: the token is too old or too new,
 // its pod, node or account is gone, or the API server could not look them up.
-var ownTokenErrors = regexp.MustCompile(`expired|not valid yet|in the future|invalidated|not found|does not match|deleted|deadline|timed out|canceled`)
+var ownTokenErrors = lazy.MustCompile(`expired|not valid yet|in the future|invalidated|not found|does not match|deleted|deadline|timed out|canceled`)
 
 func (t *tokens) check(ctx context.Context, r *report) error {
 	var keys keySet

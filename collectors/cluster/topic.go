@@ -3,10 +3,10 @@ package cluster
 import (
 	"context"
 	"maps"
-	"regexp"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -106,7 +106,7 @@ func (t *topic) hasProblems() bool {
 }
 
 // boilerplate is what events and controllers put before the reason why a pod is not created.
-var boilerplate = regexp.MustCompile(`^(\(combined from similar events\): |Error creating: |Internal error occurred: |pods "[^"]*" is forbidden: )+`)
+var boilerplate = lazy.MustCompile(`^(\(combined from similar events\): |Error creating: |Internal error occurred: |pods "[^"]*" is forbidden: )+`)
 
 // quote masks and shortens a message of Kubernetes.
 func quote(message string) string {

@@ -2,11 +2,11 @@ package custom
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
@@ -23,9 +23,9 @@ type measurement struct {
 
 var (
 	// perfdataItem is 'label'=value[unit];warn;crit;min;max.
-	perfdataItem = regexp.MustCompile(`('(?:[^']|'')+'|[^\s=']+)=([^\s;]*)(?:;\S*)?`)
+	perfdataItem = lazy.MustCompile(`('(?:[^']|'')+'|[^\s=']+)=([^\s;]*)(?:;\S*)?`)
 	// number is a value with its unit. What follows a decimal comma or a second point is no unit.
-	number = regexp.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?)((?:[^\d.,:/+-].*)?)$`)
+	number = lazy.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?)((?:[^\d.,:/+-].*)?)$`)
 )
 
 // output is what a script has printed.
@@ -88,7 +88,7 @@ func parseValue(printed string) (value float64, unit string, ok bool) {
 }
 
 // numberWithComma has digits on both sides of a comma, and a unit.
-var numberWithComma = regexp.MustCompile(`^([-+]?\d+),(\d+)(\D.*)?$`)
+var numberWithComma = lazy.MustCompile(`^([-+]?\d+),(\d+)(\D.*)?$`)
 
 // replaceDecimalComma returns "0.734s" for "0,734s", as some locales print it. It does not change "1,234MB", which
 // can have two meanings. Times and percentages are not printed with a separator of thousands.

@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"net/netip"
 	"path"
-	"regexp"
 
 	"github.com/miekg/dns"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
@@ -57,7 +57,7 @@ func (c *checker) readResolvFile(path string) resolvFile {
 
 // lostLine matches a line that the C library ignores or misreads: a setting after a byte order mark, or one that
 // ends with a carriage return.
-var lostLine = regexp.MustCompile(`(?m)^\x{FEFF}[a-z]|^[a-z].*\r$`)
+var lostLine = lazy.MustCompile(`(?m)^\x{FEFF}[a-z]|^[a-z].*\r$`)
 
 // findFlaw returns what keeps the C library from reading all lines of a resolv.conf.
 func findFlaw(content []byte) string {

@@ -1,10 +1,10 @@
 package etcd
 
 import (
-	"regexp"
 	"strconv"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
@@ -17,7 +17,7 @@ type alarm struct {
 // alarmText matches an alarm in the errors of a status: "memberID:1234 alarm:NOSPACE". etcd raises the alarm
 // CORRUPT for the cluster, and then there is no member: "alarm:CORRUPT". AlarmList would return alarms as
 // structs, but appends an entry to the raft log each time.
-var alarmText = regexp.MustCompile(`(?:memberID:\s*(\d+)\s+)?alarm:\s*([A-Z]+)`)
+var alarmText = lazy.MustCompile(`(?:memberID:\s*(\d+)\s+)?alarm:\s*([A-Z]+)`)
 
 func parseAlarms(statusErrors []string) (alarms []alarm) {
 	for _, line := range statusErrors {

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/mountinfo"
 	"github.com/grapevine-mesh/grapevine/internal/node/mounts"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
@@ -127,8 +127,8 @@ func deviceMount(line mountinfo.Line) (mounts.Mount, bool) {
 }
 
 var (
-	nvmeController = regexp.MustCompile(`^nvme\d+`)
-	iscsiSession   = regexp.MustCompile(`\bsession\d+\b`)
+	nvmeController = lazy.MustCompile(`^nvme\d+`)
+	iscsiSession   = lazy.MustCompile(`\bsession\d+\b`)
 )
 
 // namesBelow returns the subjects that messages about the disks below a mount may have.

@@ -3,18 +3,18 @@ package service
 import (
 	"bytes"
 	"context"
-	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/network/probe"
 )
 
 // metricsInterval is the time between two readings of kube-proxy's metrics while it has no rejected requests.
 const metricsInterval = 30 * time.Second
 
-var readCounter = regexp.MustCompile(`(?m)^rest_client_requests_total\{code="(200|401|403)".*method="GET".*\} (\S+)$`)
+var readCounter = lazy.MustCompile(`(?m)^rest_client_requests_total\{code="(200|401|403)".*method="GET".*\} (\S+)$`)
 
 // proxyRequests follows what kube-proxy reads from the API server. When it loses its permissions, it keeps its old rules
 // and reports itself healthy.

@@ -1,9 +1,10 @@
 package addon
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // AppLabel is the label that says to which add-on a pod belongs.
@@ -22,13 +23,13 @@ type Pod struct {
 var (
 	// podSuffixes are what controllers append to the name of a workload. Kubernetes generates them without vowels, which
 	// tells them from words.
-	podSuffixes = []*regexp.Regexp{
-		regexp.MustCompile(`-[^aeiouy.-]{5}$`),                   // DaemonSet
-		regexp.MustCompile(`-[^aeiouy.-]{6,10}-[^aeiouy.-]{5}$`), // Deployment
-		regexp.MustCompile(`-\d+$`),                              // StatefulSet
+	podSuffixes = []*lazy.Regexp{
+		lazy.MustCompile(`-[^aeiouy.-]{5}$`),                   // DaemonSet
+		lazy.MustCompile(`-[^aeiouy.-]{6,10}-[^aeiouy.-]{5}$`), // Deployment
+		lazy.MustCompile(`-\d+$`),                              // StatefulSet
 	}
 	// versionSuffix is part of the name of some workloads, such as metrics-server-v0.4.5 on GKE.
-	versionSuffix = regexp.MustCompile(`-v\d[\d.]*$`)
+	versionSuffix = lazy.MustCompile(`-v\d[\d.]*$`)
 )
 
 // BelongsTo reports whether the pod is one of a workload, or the static pod of that name.

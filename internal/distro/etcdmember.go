@@ -2,7 +2,8 @@ package distro
 
 import (
 	"cmp"
-	"regexp"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // EtcdMember tells apart the members of etcd on a node. The zero value is the usual one.
@@ -19,7 +20,7 @@ type WrappedEtcd struct {
 }
 
 // containerName matches the names that Kubernetes allows. They need no quotes.
-var containerName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
+var containerName = lazy.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
 
 // EtcdUnit returns the value of {etcd unit}.
 func (n Node) EtcdUnit() string { return cmp.Or(n.Member.Unit, "etcd") }

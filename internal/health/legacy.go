@@ -1,13 +1,12 @@
 package health
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
@@ -30,7 +29,7 @@ func (r *Result) CompleteLegacy(node string, now time.Time) {
 	}
 }
 
-var staticPod = regexp.MustCompile(`/(?:kube-)?(etcd|apiserver|scheduler|controller-manager)\b`)
+var staticPod = lazy.MustCompile(`/(?:kube-)?(etcd|apiserver|scheduler|controller-manager)\b`)
 
 // legacySameAs infers what versions up to 0.3.0 do not say.
 func (r *Result) legacySameAs() (same []fault.Suspect) {
@@ -74,11 +73,11 @@ func (r *Result) readSentence(node string, now time.Time) {
 	}
 }
 
-var hasAddressToo = regexp.MustCompile(`leads to another node: (\S+) has the address`)
+var hasAddressToo = lazy.MustCompile(`leads to another node: (\S+) has the address`)
 
 func (r *Result) says(words string) bool { return strings.Contains(r.Reason, words) }
 
-var summaryEnd = regexp.MustCompile(`[:;] `)
+var summaryEnd = lazy.MustCompile(`[:;] `)
 
 // legacyDetailsAt returns where the summary ends. One word alone, such as the name of a script, is no summary.
 func legacyDetailsAt(reason string) int {
@@ -102,7 +101,7 @@ const components = "apiserver etcd scheduler controller-manager kubelet"
 // legacyForms has the words by which a form is recognized. The first match counts.
 var legacyForms = []struct {
 	checks string // separated by spaces
-	words  func() *regexp.Regexp
+	words  *lazy.Regexp
 	form   fault.Form
 }{
 	{"apiserver", inWorstFinding(`^the proxy [^;]* does not answer: connection refused`), fault.Proxy},
@@ -148,10 +147,9 @@ var legacyForms = []struct {
 	{"smoke", inWorstFinding(`failed calling webhook`), fault.Webhook},
 }
 
-// inWorstFinding matches words that begin before the first semicolon. The expression is compiled on first use,
-// because most agents never meet an older one.
-func inWorstFinding(words string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^;]*(?:` + words + `)`) })
+// inWorstFinding matches words that begin before the first semicolon.
+func inWorstFinding(words string) *lazy.Regexp {
+	return lazy.MustCompile(`^[^;]*(?:` + words + `)`)
 }
 
 func (r *Result) legacyForm() fault.Form {
@@ -160,7 +158,7 @@ func (r *Result) legacyForm() fault.Form {
 	}
 	for _, known := range legacyForms {
 		for check := range strings.FieldsSeq(known.checks) {
-			if check == r.Check && known.words().MatchString(r.Reason) {
+			if check == r.Check && known.words.MatchString(r.Reason) {
 				return known.form
 			}
 		}
@@ -168,7 +166,7 @@ func (r *Result) legacyForm() fault.Form {
 	return ""
 }
 
-var noHarmYet = regexp.MustCompile(`^\S+ expires in |has lost its carrier|lost redundancy|of its database quota: [^;]*$`)
+var noHarmYet = lazy.MustCompile(`^\S+ expires in |has lost its carrier|lost redundancy|of its database quota: [^;]*$`)
 
 func (r *Result) legacyBreaks(node string) []fault.Name {
 	switch {
@@ -219,7 +217,7 @@ func (r *Result) legacyDiskBreaks() (broken []fault.Name) {
 	return broken
 }
 
-var expiredOn = regexp.MustCompile(`expired (?:.{1,12} ago: )?on (\d{4}-\d\d-\d\d \d\d:\d\d) UTC`)
+var expiredOn = lazy.MustCompile(`expired (?:.{1,12} ago: )?on (\d{4}-\d\d-\d\d \d\d:\d\d) UTC`)
 
 // legacyExpiry returns when a certificate has expired that the cluster needs.
 func (r *Result) legacyExpiry() (time.Time, bool) {

@@ -13,9 +13,6 @@ import (
 )
 
 func TestLegacyForms(t *testing.T) {
-	for _, known := range legacyForms {
-		known.words() // it panics if it is invalid
-	}
 	for _, test := range []struct {
 		check, reason string
 		want          fault.Form

@@ -3,11 +3,11 @@ package health
 import (
 	"maps"
 	"math"
-	"regexp"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/mask"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
@@ -23,7 +23,7 @@ const (
 // separators stand between the summary and the details.
 const separators = ":; "
 
-var parentheses = regexp.MustCompile(` \([^()]*\)`)
+var parentheses = lazy.MustCompile(` \([^()]*\)`)
 
 // Describe sets Summary, Details and Reason. The details may be empty.
 func (r *Result) Describe(summary, details string) {

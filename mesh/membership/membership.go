@@ -10,7 +10,6 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -20,6 +19,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 	"github.com/grapevine-mesh/grapevine/internal/view/clusterview"
@@ -178,7 +178,7 @@ func (m *Membership) NotifyMerge(members []*serf.Member) error {
 
 const maxNameLength = 128
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`) // with the length in the pattern it takes 40 kB
+var validName = lazy.MustCompile(`^[A-Za-z0-9._-]+$`) // with the length in the pattern it takes 40 kB
 
 // ValidName reports whether a node may have this name: letters, digits, hyphens,
 // underscores and dots, as in the names of hosts.

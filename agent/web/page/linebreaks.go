@@ -2,15 +2,16 @@ package page
 
 import (
 	"html/template"
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 var (
 	// inseparable matches a number with its unit, and a word with a hyphen.
-	inseparable = regexp.MustCompile(`\S*\d (%|(µs|ms|s|min|h|days?|bytes?|[kKMGT]?i?B)\b)\S*|\S*-\S*`)
+	inseparable = lazy.MustCompile(`\S*\d (%|(µs|ms|s|min|h|days?|bytes?|[kKMGT]?i?B)\b)\S*|\S*-\S*`)
 	// pathElement matches "--cacert=/", "etc/" and "ca.crt" in "--cacert=/etc/ca.crt".
-	pathElement = regexp.MustCompile(`[/=,]*[^/=,]+[/=,]*`)
+	pathElement = lazy.MustCompile(`[/=,]*[^/=,]+[/=,]*`)
 )
 
 // maxUnbroken is the length of words that fit into a headline on a phone.

@@ -3,10 +3,11 @@ package page
 import (
 	"bytes"
 	"html/template"
-	"regexp"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/extension"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // runbookPage is what the template of a runbook shows.
@@ -29,7 +30,7 @@ func Runbook(name, markdown string) ([]byte, error) {
 	})
 }
 
-var codeBlock = regexp.MustCompile(`(?s)<pre><code[^>]*>(.*?)\n?</code></pre>`)
+var codeBlock = lazy.MustCompile(`(?s)<pre><code[^>]*>(.*?)\n?</code></pre>`)
 
 // withCopyButton shows a codeBlock as the template "command" does. It drops the last line break, with which
 // a shell would run a pasted command before its placeholders are filled in.

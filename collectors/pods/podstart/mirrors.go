@@ -2,10 +2,10 @@ package podstart
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
@@ -15,10 +15,10 @@ var (
 	// usualHostDirectories have a directory with a file hosts.toml for each registry.
 	usualHostDirectories = []string{"/etc/containerd/certs.d", "/etc/cri/conf.d/hosts", "/var/snap/microk8s/current/args/certs.d"}
 
-	configPathSetting = regexp.MustCompile(`(?m)^\s*config_path\s*=\s*["']([^"']+)`)
-	mirrorsTable      = regexp.MustCompile(`(?m)^\s*\[.*registry\.mirrors\.["']?([^"'\]]+)["']?\]\s*endpoint\s*=\s*\[([^\]]*)`)
-	hostTable         = regexp.MustCompile(`(?m)^\s*(?:\[host\.|server\s*=\s*)(["'][^"']+)`)
-	quotedHost        = regexp.MustCompile(`["'](?:https?://)?([\w\[][^/"']*)`)
+	configPathSetting = lazy.MustCompile(`(?m)^\s*config_path\s*=\s*["']([^"']+)`)
+	mirrorsTable      = lazy.MustCompile(`(?m)^\s*\[.*registry\.mirrors\.["']?([^"'\]]+)["']?\]\s*endpoint\s*=\s*\[([^\]]*)`)
+	hostTable         = lazy.MustCompile(`(?m)^\s*(?:\[host\.|server\s*=\s*)(["'][^"']+)`)
+	quotedHost        = lazy.MustCompile(`["'](?:https?://)?([\w\[][^/"']*)`)
 )
 
 // findMirrors returns the hosts that containerd asks instead of a registry, or before it. An error that names only the

@@ -2,12 +2,12 @@ package podstart
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/kubestatus"
 )
 
@@ -50,17 +50,17 @@ const (
 
 // symptoms has the pattern of each symptom. The first that matches counts.
 var symptoms = []struct {
-	pattern *regexp.Regexp
+	pattern *lazy.Regexp
 	symptom symptom
 }{
 	// Without a number, such a status is the answer of a proxy, which may be to a wrong name.
-	{regexp.MustCompile(`(?i)too ?many ?requests|\b50[234] \(?(bad gateway|service unavailable|gateway time-?out)|certificate has expired`), unavailable},
-	{regexp.MustCompile(`(?i)\b500 \(?internal server error|failed to copy.*(connection (re|timed)|timeout|unexpected EOF|no route)`), failedCall},
-	{regexp.MustCompile(`dial tcp: lookup `), unknownName},
-	{regexp.MustCompile(`dial tcp \S+ connect: connection refused`), refusing},
+	{lazy.MustCompile(`(?i)too ?many ?requests|\b50[234] \(?(bad gateway|service unavailable|gateway time-?out)|certificate has expired`), unavailable},
+	{lazy.MustCompile(`(?i)\b500 \(?internal server error|failed to copy.*(connection (re|timed)|timeout|unexpected EOF|no route)`), failedCall},
+	{lazy.MustCompile(`dial tcp: lookup `), unknownName},
+	{lazy.MustCompile(`dial tcp \S+ connect: connection refused`), refusing},
 	{connectionError, unanswered},
-	{regexp.MustCompile(`(?i)unauthorized|403 forbidden|no basic auth credentials`), loginDenied},
-	{regexp.MustCompile(`: not found$`), notFound},
+	{lazy.MustCompile(`(?i)unauthorized|403 forbidden|no basic auth credentials`), loginDenied},
+	{lazy.MustCompile(`: not found$`), notFound},
 }
 
 func symptomOf(message string) symptom {
@@ -74,10 +74,10 @@ func symptomOf(message string) symptom {
 
 var (
 	// CRI-O lists the error of each mirror, and then that of the registry.
-	listedMirrors = regexp.MustCompile(`(?s)\(Mirrors also failed: \[(.*?)\]\): (.*)`)
+	listedMirrors = lazy.MustCompile(`(?s)\(Mirrors also failed: \[(.*?)\]\): (.*)`)
 	// containerd reports one error of all its attempts. Requests to a mirror have the parameter ns.
-	failedRequest = regexp.MustCompile(`https?://([^/\s]+)/\S*?(\?ns=|"|\s)|pulling from host (\S+) failed`)
-	failedProxy   = regexp.MustCompile(`proxyconnect tcp: (?:dial tcp: lookup ([^\s:]+)|dial tcp (\S+): )?|Proxy Authentication Required`)
+	failedRequest = lazy.MustCompile(`https?://([^/\s]+)/\S*?(\?ns=|"|\s)|pulling from host (\S+) failed`)
+	failedProxy   = lazy.MustCompile(`proxyconnect tcp: (?:dial tcp: lookup ([^\s:]+)|dial tcp (\S+): )?|Proxy Authentication Required`)
 )
 
 // pullFailure is what the error of a pull says about a server.

@@ -3,11 +3,11 @@ package mask
 import (
 	"html"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
@@ -27,20 +27,20 @@ func (f form) inOriginal(s span) span {
 // encoding is one way in which programs write characters.
 type encoding struct {
 	marks  string // each code contains one of these characters
-	code   *regexp.Regexp
+	code   *lazy.Regexp
 	decode func(code string) string
 }
 
 var (
 	// Syslog and cat write the escape character as #033 and ^[.
 	colors = encoding{
-		"\x1b\u009b#^", regexp.MustCompile(text.EscapeSequence.String() + `|(?:#033|\^\[)\[[\d;]*[A-Za-z]`),
+		"\x1b\u009b#^", lazy.MustCompile(text.EscapeSequence.String() + `|(?:#033|\^\[)\[[\d;]*[A-Za-z]`),
 		func(string) string { return "" },
 	}
-	backslashes = encoding{`\`, regexp.MustCompile(`\\(?:u[[:xdigit:]]{4}|x[[:xdigit:]]{2}|[0-3][0-7]{2}|[\\"'/nrta]|e\[)`), unescape}
-	entities    = encoding{"&", regexp.MustCompile(`&(?:amp|quot|apos|lt|gt|#\d{2,3}|#x[[:xdigit:]]{2});`), html.UnescapeString}
-	urlPath     = encoding{"%", regexp.MustCompile(`%[[:xdigit:]]{2}`), unescapeQuery}
-	urlQuery    = encoding{"%+", regexp.MustCompile(`%[[:xdigit:]]{2}|\+`), unescapeQuery}
+	backslashes = encoding{`\`, lazy.MustCompile(`\\(?:u[[:xdigit:]]{4}|x[[:xdigit:]]{2}|[0-3][0-7]{2}|[\\"'/nrta]|e\[)`), unescape}
+	entities    = encoding{"&", lazy.MustCompile(`&(?:amp|quot|apos|lt|gt|#\d{2,3}|#x[[:xdigit:]]{2});`), html.UnescapeString}
+	urlPath     = encoding{"%", lazy.MustCompile(`%[[:xdigit:]]{2}`), unescapeQuery}
+	urlQuery    = encoding{"%+", lazy.MustCompile(`%[[:xdigit:]]{2}|\+`), unescapeQuery}
 )
 
 // unescape decodes one escape of JSON, Go or a shell.

@@ -1,8 +1,9 @@
 package mask
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // usualPort leaves out most short numbers, with which a password may begin.
@@ -10,17 +11,17 @@ const usualPort = `22|53|80|443|[1-9]\d{3,4}`
 
 var (
 	// addressEnd matches what ends an address: a space, a quote, the digest of an image, or the next URL of a list.
-	addressEnd = regexp.MustCompile(`[\s"]|@sha\d{3}:|[,;]\w+://`)
+	addressEnd = lazy.MustCompile(`[\s"]|@sha\d{3}:|[,;]\w+://`)
 
-	port         = regexp.MustCompile(`^(?:` + usualPort + `)(?:[/?,):]|\\/)`)
-	pathOrScheme = regexp.MustCompile(`^\\*/(?:[a-z.]*\\*/)`)
-	restOfIPv6   = regexp.MustCompile(`^[[:xdigit:]:]*\](?:[:/]|$)`)
+	port         = lazy.MustCompile(`^(?:` + usualPort + `)(?:[/?,):]|\\/)`)
+	pathOrScheme = lazy.MustCompile(`^\\*/(?:[a-z.]*\\*/)`)
+	restOfIPv6   = lazy.MustCompile(`^[[:xdigit:]:]*\](?:[:/]|$)`)
 	// server matches a host with a port or a path, which an email address does not have.
-	server = regexp.MustCompile(`^[\w.-]+(?::\d|/|\()`)
+	server = lazy.MustCompile(`^[\w.-]+(?::\d|/|\()`)
 	// notHost matches what follows the @ in the name of a systemd unit or of a Go module.
-	notHost = regexp.MustCompile(`^(?:v\d+\.|[\w.-]*\.(?:service|socket|timer|slice)\b)`)
+	notHost = lazy.MustCompile(`^(?:v\d+\.|[\w.-]*\.(?:service|socket|timer|slice)\b)`)
 	// beforeAccount matches what precedes a colon in the name of an account, such as User "oidc:ana@example.org".
-	beforeAccount = regexp.MustCompile(`\b(?:(?i:user|username|group)[ =:]\\*"[\w:-]*|User|Username|Email|mailto|oidc|context)$`)
+	beforeAccount = lazy.MustCompile(`\b(?:(?i:user|username|group)[ =:]\\*"[\w:-]*|User|Username|Email|mailto|oidc|context)$`)
 )
 
 // findLogins finds the password of user:password@host, with or without a scheme: in URLs, addresses of proxies and

@@ -1,8 +1,9 @@
 package mask
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // The endings of the names of secrets.
@@ -17,12 +18,12 @@ var secretWords = []string{"pass", "pw", "psk", "sig", "auth", "secret", "token"
 
 // notation is one way to give a name a value.
 type notation struct {
-	pattern  *regexp.Regexp // matches up to the value; its first group is the end of the name
+	pattern  *lazy.Regexp // matches up to the value; its first group is the end of the name
 	isSecret func(value) bool
 }
 
 func newNotation(pattern string, isSecret func(value) bool) notation {
-	return notation{regexp.MustCompile(`(?i)` + pattern), isSecret}
+	return notation{lazy.MustCompile(`(?i)` + pattern), isSecret}
 }
 
 var notations = []notation{
@@ -43,16 +44,16 @@ var notations = []notation{
 
 var (
 	// neverSecret matches switches, empty values, variables that were not expanded, and paths.
-	neverSecret = regexp.MustCompile(`^(?:(?i:\*?true|\*?false|yes|no|on|off|nil|<nil>|null|none|\*\*\*|\$\(\w+\)|\$\{\w+\}|\[\]|\{\}|[\w-]+\.(?:key|pem|crt))` +
+	neverSecret = lazy.MustCompile(`^(?:(?i:\*?true|\*?false|yes|no|on|off|nil|<nil>|null|none|\*\*\*|\$\(\w+\)|\$\{\w+\}|\[\]|\{\}|[\w-]+\.(?:key|pem|crt))` +
 		`(?:[.,;:)\]}]*$|[,;&\]}]+[\w-]+[=:].)|[.,;:)\]}]*$|,(?:[A-Z][a-z]{2,})+:|/(?:etc|var|run|opt|usr|home|root|tmp|mnt|srv)/|&\w+\{)`)
 	// looseName matches names that mostly are switches or modes, such as --client-cert-auth.
-	looseName    = regexp.MustCompile(`(?i)-auth$|^--(?:enable|disable|use)-|^automount`)
-	objectName   = regexp.MustCompile(`^[a-z][a-z-]*/[a-z][a-z\d.-]*$`) // with its namespace
-	passwordOnly = regexp.MustCompile(`(?i)(?:` + passwordName + `|pass|pwd)$`)
-	fieldStart   = regexp.MustCompile(`(?:^|[\s{\[(,])$`)
-	phraseEnd    = regexp.MustCompile(`(?:^|\s)[A-Za-z][a-z]* $`)
-	errorCode    = regexp.MustCompile(`^(?:(?:[A-Z][a-z]+){2,8}|[A-Z]{3,5})[.,:;]?$`)
-	generated    = regexp.MustCompile(`^[^\s/:._-]*(?:[A-Za-z]\d|\d[A-Za-z])[^\s/:._-]*$`)
+	looseName    = lazy.MustCompile(`(?i)-auth$|^--(?:enable|disable|use)-|^automount`)
+	objectName   = lazy.MustCompile(`^[a-z][a-z-]*/[a-z][a-z\d.-]*$`) // with its namespace
+	passwordOnly = lazy.MustCompile(`(?i)(?:` + passwordName + `|pass|pwd)$`)
+	fieldStart   = lazy.MustCompile(`(?:^|[\s{\[(,])$`)
+	phraseEnd    = lazy.MustCompile(`(?:^|\s)[A-Za-z][a-z]* $`)
+	errorCode    = lazy.MustCompile(`^(?:(?:[A-Z][a-z]+){2,8}|[A-Z]{3,5})[.,:;]?$`)
+	generated    = lazy.MustCompile(`^[^\s/:._-]*(?:[A-Za-z]\d|\d[A-Za-z])[^\s/:._-]*$`)
 )
 
 // findNamed finds the values of options, fields and headers whose names say that they are secret. Names are found apart

@@ -1,20 +1,21 @@
 package mask
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // pattern finds one kind of secret, which is the first group of its expression.
 type pattern struct {
-	expression *regexp.Regexp
+	expression *lazy.Regexp
 	isSecret   func(string) bool
 	keywords   []string // each match has one of them, in lower case; none: any text may match
 }
 
 func newPattern(expression string, isSecret func(string) bool, keywords ...string) pattern {
-	return pattern{regexp.MustCompile(expression), isSecret, keywords}
+	return pattern{lazy.MustCompile(expression), isSecret, keywords}
 }
 
 // secretVariable matches the name of an environment variable that may have a secret.
@@ -76,8 +77,8 @@ func findByPattern(s string, lower lowerCase) (found []span) {
 }
 
 var (
-	portAndPath = regexp.MustCompile(`^(?:(?:` + usualPort + `)(?:[/?,]|\\/)|\d+:?$)`)
-	syllables   = regexp.MustCompile(`[a-z]{3,}`)
+	portAndPath = lazy.MustCompile(`^(?:(?:` + usualPort + `)(?:[/?,]|\\/)|\d+:?$)`)
+	syllables   = lazy.MustCompile(`[a-z]{3,}`)
 )
 
 func always(string) bool     { return true }

@@ -1,8 +1,9 @@
 package mask
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // commonWords are those with which errors begin, and those that follow a flag in a sentence. Each has a space on both
@@ -26,10 +27,10 @@ const commonWords = " a aborted accepts access account already an and appears ar
 
 var (
 	// word matches a word, a name such as kube-system/registry, a status code, a path, or a package such as "x509:".
-	word = regexp.MustCompile(`^(?:\[?[A-Za-z][a-z/-]*[.,;\]]?|(?:[A-Z][a-z]{2,})+|[A-Z]{3,4}|\d{3}|/[a-z]+/\S*|\S+:)$`)
+	word = lazy.MustCompile(`^(?:\[?[A-Za-z][a-z/-]*[.,;\]]?|(?:[A-Z][a-z]{2,})+|[A-Z]{3,4}|\d{3}|/[a-z]+/\S*|\S+:)$`)
 	// errorName matches a status code, a package or a constant before its message, the next field of a struct, or
 	// the code of an error such as EC2RoleRequestError.
-	errorName = regexp.MustCompile(`^(?:[1-5]\d\d[.,:;]?|\[?(?:[a-z][a-z/._-]*\d{0,3}|[A-Z][A-Za-z_]+):|\[?[a-z]+/[a-z/-]+|` +
+	errorName = lazy.MustCompile(`^(?:[1-5]\d\d[.,:;]?|\[?(?:[a-z][a-z/._-]*\d{0,3}|[A-Z][A-Za-z_]+):|\[?[a-z]+/[a-z/-]+|` +
 		`(?:[A-Z][A-Za-z\d]*)(?:Error|Exception|Denied|Failure|Failed|Expired|Found|Token|Providers|Invalid)[.,:;]?|[a-z]+(?:_[a-z]+)*_(?:grant|client|request|token)[.,:;]?)$`)
 )
 
@@ -43,10 +44,10 @@ func isCommonWord(s string) bool {
 
 var (
 	// technicalTerm matches the usual words with digits in the names of settings.
-	technicalTerm = regexp.MustCompile(`(?i)v\d(?:(?:alpha|beta)\d)?|ip[46]|k[038]s|x509|https?\d|sha\d+|tls\d+|oauth2|ec2|s3|l[2-7]|p12|pkcs\d+|\d+[kmg]i\b|\b\d{1,3}\b`)
-	camelCase     = regexp.MustCompile(`[A-Z]*[a-z]+|[A-Z]+`)
+	technicalTerm = lazy.MustCompile(`(?i)v\d(?:(?:alpha|beta)\d)?|ip[46]|k[038]s|x509|https?\d|sha\d+|tls\d+|oauth2|ec2|s3|l[2-7]|p12|pkcs\d+|\d+[kmg]i\b|\b\d{1,3}\b`)
+	camelCase     = lazy.MustCompile(`[A-Z]*[a-z]+|[A-Z]+`)
 	// gluedValue matches a name to which a value is attached, because "=" or a space is missing.
-	gluedValue = regexp.MustCompile(`(?i:password|passwd|passphrase|token|secret)[a-z]{6,}|(?i:password|passwd|passphrase)[._-]?[A-Za-z]{9,}`)
+	gluedValue = lazy.MustCompile(`(?i:password|passwd|passphrase|token|secret)[a-z]{6,}|(?i:password|passwd|passphrase)[._-]?[A-Za-z]{9,}`)
 )
 
 // IsPlainName reports whether the name of a flag or a setting consists of words. A typo can make a secret a part of

@@ -2,17 +2,17 @@
 package namelist
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/plaintext"
 )
 
 var (
-	comment = regexp.MustCompile(`(^|\s)#.*`)
+	comment = lazy.MustCompile(`(^|\s)#.*`)
 	// nodeKind is what kubectl prints and accepts before the name of a node.
-	nodeKind = regexp.MustCompile(`(?i)^(nodes?|no)/`)
+	nodeKind = lazy.MustCompile(`(?i)^(nodes?|no)/`)
 )
 
 // Split returns the names in a list.

@@ -2,8 +2,8 @@ package plaintext
 
 import (
 	"bytes"
-	"regexp"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/limited"
 )
 
@@ -18,12 +18,12 @@ func ReadYAML(file string) ([]byte, error) {
 
 // yamlMistakes come from editors and from pasted text. The errors of the YAML library do not name them.
 var yamlMistakes = []struct {
-	pattern *regexp.Regexp
+	pattern *lazy.Regexp
 	reason  string
 }{
-	{regexp.MustCompile("(?m)^```"), "``` belongs to Markdown: delete this line"},
-	{regexp.MustCompile(`(?m)^ *\t`), "a tab: YAML is indented with spaces"},
-	{regexp.MustCompile(`(?m)(^ *|:)\x{A0}`), "a non-breaking space: replace it with a normal one"},
+	{lazy.MustCompile("(?m)^```"), "``` belongs to Markdown: delete this line"},
+	{lazy.MustCompile(`(?m)^ *\t`), "a tab: YAML is indented with spaces"},
+	{lazy.MustCompile(`(?m)(^ *|:)\x{A0}`), "a non-breaking space: replace it with a normal one"},
 }
 
 // FindYAMLMistake returns the probable reason of a syntax error. The line is 0 if it finds none.

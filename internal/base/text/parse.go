@@ -1,15 +1,16 @@
 package text
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 var (
-	spacesBesideUnit = regexp.MustCompile(` *([a-zµμ]+) *`)
-	daysOrWeeks      = regexp.MustCompile(`([\d.]+)([dw])`)
+	spacesBesideUnit = lazy.MustCompile(` *([a-zµμ]+) *`)
+	daysOrWeeks      = lazy.MustCompile(`([\d.]+)([dw])`)
 )
 
 // ParseDuration reads a duration as people write it. Beside what time.ParseDuration accepts, it may have days,

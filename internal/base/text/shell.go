@@ -1,11 +1,12 @@
 package text
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
-var needsNoQuotes = regexp.MustCompile(`^[\w.:/@%+=,-]+$`)
+var needsNoQuotes = lazy.MustCompile(`^[\w.:/@%+=,-]+$`)
 
 // ShellQuote returns s as one word of a shell command, or a part of one, whatever a check
 // has found as a name. It is never an option.

@@ -2,32 +2,33 @@ package text
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // gap stands for the words that Shorten has left out.
 const gap = "... "
 
 // explaining matches the words that tell why something has failed. "Failed" and "error" only tell that it has.
-var explaining = regexp.MustCompile(`(?i)(?:\b|_)(?:no|not|already|too|violat\w+|forbid\w*|den(?:ied|ies)|refus\w+|reject\w+|unauthori[sz]ed|` +
+var explaining = lazy.MustCompile(`(?i)(?:\b|_)(?:no|not|already|too|violat\w+|forbid\w*|den(?:ied|ies)|refus\w+|reject\w+|unauthori[sz]ed|` +
 	`exceed\w*|exhausted|insufficient|expired|invalid|unknown|unsupported|unrecognized|unexpected|unreachable|missing|mismatch|` +
 	`conflict\w*|corrupt\w*|malformed|read-only|timeout|timed|x509|panic|killed|can't|doesn't)(?:\b|_)`)
 
 // abbreviations are in the order in which they are applied. Each replaces a match by its first group and the text.
 var abbreviations = []struct {
-	pattern      *regexp.Regexp
+	pattern      *lazy.Regexp
 	text         string
 	mayBeAReason bool // a match with an explaining word stays
 }{
-	{regexp.MustCompile(`()(?:rpc error: code = Unknown desc = |\(combined from similar events\): |Error creating: |Internal error occurred: )`), "", false},
-	{regexp.MustCompile(`(://[^\s"?]+)\?[^\s"\\]*[^\s"\\:,;]`), "?...", false},
-	{regexp.MustCompile(`\b([0-9a-f]{8})(?:(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{24,})\b`), "...", false},
-	{regexp.MustCompile(`(\{)(?:[^{}]|\{[^{}]*\})*\}`), "...}", true},
-	{regexp.MustCompile(`( \()[^()]*[,=][^()]*\)`), "...)", true},
-	{regexp.MustCompile(`(\[)[^\[\]]*[ ,][^\[\]]*\]`), "...]", true},
-	{regexp.MustCompile(`(https?://[^\s"/]+)/[^\s"\\]*[^\s"\\:,;]`), "/...", false},
+	{lazy.MustCompile(`()(?:rpc error: code = Unknown desc = |\(combined from similar events\): |Error creating: |Internal error occurred: )`), "", false},
+	{lazy.MustCompile(`(://[^\s"?]+)\?[^\s"\\]*[^\s"\\:,;]`), "?...", false},
+	{lazy.MustCompile(`\b([0-9a-f]{8})(?:(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{24,})\b`), "...", false},
+	{lazy.MustCompile(`(\{)(?:[^{}]|\{[^{}]*\})*\}`), "...}", true},
+	{lazy.MustCompile(`( \()[^()]*[,=][^()]*\)`), "...)", true},
+	{lazy.MustCompile(`(\[)[^\[\]]*[ ,][^\[\]]*\]`), "...]", true},
+	{lazy.MustCompile(`(https?://[^\s"/]+)/[^\s"\\]*[^\s"\\:,;]`), "/...", false},
 }
 
 // Shorten makes an error of one line at most limit bytes long, and keeps the words that explain it. Queries, IDs, lists
@@ -102,7 +103,7 @@ func withoutWords(message string, limit int) string {
 }
 
 // wordPattern matches a word. What is too long for one, such as JSON, is split at its punctuation, or else anywhere.
-var wordPattern = regexp.MustCompile(`[^ ]{0,80} |[^ ]{0,79}[,;/&]|[^ ]{1,80}`)
+var wordPattern = lazy.MustCompile(`[^ ]{0,80} |[^ ]{0,79}[,;/&]|[^ ]{1,80}`)
 
 func splitWords(message string) []word {
 	var words []word
@@ -124,7 +125,7 @@ func measureDistances(words []word) {
 }
 
 // wrapper matches a clause that only tells what a program was doing when it got the error.
-var wrapper = regexp.MustCompile(`^(?i:failed|error|unable|could not|couldn't|while|rpc error)\b`)
+var wrapper = lazy.MustCompile(`^(?i:failed|error|unable|could not|couldn't|while|rpc error)\b`)
 
 // rankClauses ranks the words of each clause, which ends with a colon or a semicolon.
 func rankClauses(words []word) {

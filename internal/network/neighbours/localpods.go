@@ -5,19 +5,19 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 var (
 	// podCgroup matches the control group of a container that the kubelet has started.
-	podCgroup = regexp.MustCompile(`pod[0-9a-f]{8}`)
+	podCgroup = lazy.MustCompile(`pod[0-9a-f]{8}`)
 	// localIPv4 matches an own address of the network namespace in /proc/PID/net/fib_trie.
-	localIPv4 = regexp.MustCompile(`\|-- (\S+)\n\s*/32 host LOCAL`)
+	localIPv4 = lazy.MustCompile(`\|-- (\S+)\n\s*/32 host LOCAL`)
 	// globalIPv6 matches an address with global scope in /proc/PID/net/if_inet6.
-	globalIPv6 = regexp.MustCompile(`(?m)^([0-9a-f]{32}) \S+ \S+ 00 `)
+	globalIPv6 = lazy.MustCompile(`(?m)^([0-9a-f]{32}) \S+ \S+ 00 `)
 )
 
 // LocalPods returns the addresses of the pods on this node. It reads them from the network

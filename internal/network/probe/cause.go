@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
@@ -93,7 +93,7 @@ func noAnswer(waited time.Duration) string {
 }
 
 // wrappers matches the text that gRPC and net/http put before the message of an error.
-var wrappers = regexp.MustCompile(`^(connection error: |last connection error: |desc = |"|transport: |` +
+var wrappers = lazy.MustCompile(`^(connection error: |last connection error: |desc = |"|transport: |` +
 	`Error while dialing: |authentication handshake failed: |error reading server preface: |` +
 	`dial (tcp|unix) \S+: |connect: |(read|write) (tcp|unix) \S+: |read: |write: |net/http: HTTP/1.x transport connection broken: |net/http: )+`)
 

@@ -3,8 +3,9 @@ package cgroups
 
 import (
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // Owner is a pod or a service.
@@ -14,7 +15,7 @@ type Owner struct {
 }
 
 // podGroup matches the names of both cgroup drivers. The UID of a static pod has no separators.
-var podGroup = regexp.MustCompile(`[/-]pod([0-9a-f]{8}[0-9a-f_-]{24,28})`)
+var podGroup = lazy.MustCompile(`[/-]pod([0-9a-f]{8}[0-9a-f_-]{24,28})`)
 
 // OwnerOf returns to whom a cgroup belongs.
 func OwnerOf(path string) (Owner, bool) {

@@ -3,10 +3,10 @@ package lasterror
 import (
 	"context"
 	"encoding/json"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
@@ -20,7 +20,7 @@ type PodError struct {
 }
 
 // volumeOperation matches a failed operation on a volume. Without the part that names the pod, it is the text of the event.
-var volumeOperation = regexp.MustCompile(`Error: (\S+ failed for volume "[^"]*") \(UniqueName: "[^"]*"\) pod "[^"]*" \(UID: "([^"]*)"\)(.*)`)
+var volumeOperation = lazy.MustCompile(`Error: (\S+ failed for volume "[^"]*") \(UniqueName: "[^"]*"\) pod "[^"]*" \(UID: "([^"]*)"\)(.*)`)
 
 // OfPods returns the errors about pods at the end of the kubelet's log, the oldest first.
 func OfPods(ctx context.Context, files nodefiles.Files) (all []PodError) {

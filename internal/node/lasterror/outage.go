@@ -1,12 +1,12 @@
 package lasterror
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 )
 
@@ -20,20 +20,20 @@ type Outage struct {
 }
 
 var (
-	lostConnection = regexp.MustCompile(`(?i)connection (?:re|lost)|timeout\b[^=]|timeout$|deadline exceeded|no route to host|unreachable|\bEOF\b|` +
+	lostConnection = lazy.MustCompile(`(?i)connection (?:re|lost)|timeout\b[^=]|timeout$|deadline exceeded|no route to host|unreachable|\bEOF\b|` +
 		`cannot connect|dial unix`)
-	loopback = regexp.MustCompile(`127\.0\.0\.1|\[::1\]|localhost`)
-	etcdPeer = regexp.MustCompile(`:2380\b`)
+	loopback = lazy.MustCompile(`127\.0\.0\.1|\[::1\]|localhost`)
+	etcdPeer = lazy.MustCompile(`:2380\b`)
 	// abandoned matches what a server logs about a request that it could not serve, whatever has delayed it.
-	abandoned = regexp.MustCompile(`(?i)post-timeout activity|http: handler timeout|timeout or abort while handling|took too long|sending http\S* 50\d response`)
+	abandoned = lazy.MustCompile(`(?i)post-timeout activity|http: handler timeout|timeout or abort while handling|took too long|sending http\S* 50\d response`)
 )
 
 // servers has the addresses of the servers that have a check of their own.
-var servers = map[fault.Name]*regexp.Regexp{
-	fault.APIServer: regexp.MustCompile(`https://[^/\s]+/(?:apis?|version|healthz|livez|readyz)\b|:(?:6443|6444|9345)\b`),
-	fault.Etcd:      regexp.MustCompile(`:2379\b`),
-	fault.CRI:       regexp.MustCompile(`(?:containerd|crio|cri-dockerd)\.sock`),
-	fault.Docker:    regexp.MustCompile(`docker\.sock`),
+var servers = map[fault.Name]*lazy.Regexp{
+	fault.APIServer: lazy.MustCompile(`https://[^/\s]+/(?:apis?|version|healthz|livez|readyz)\b|:(?:6443|6444|9345)\b`),
+	fault.Etcd:      lazy.MustCompile(`:2379\b`),
+	fault.CRI:       lazy.MustCompile(`(?:containerd|crio|cri-dockerd)\.sock`),
+	fault.Docker:    lazy.MustCompile(`docker\.sock`),
 }
 
 // isEffect reports whether a record only says that a request has failed, while the reason for that is reported.

@@ -3,7 +3,6 @@ package lasterror
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/go-logfmt/logfmt"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
@@ -50,16 +50,16 @@ type record struct {
 const maxLine = 16 << 10
 
 var (
-	klogLine   = regexp.MustCompile(`^([IWEF])(\d{4} \d\d:\d\d:\d\d\.\d+) +\d+ \S+:\d+\] (.*)`)
-	logfmtLine = regexp.MustCompile(`^(?:time|ts|t|level)=`)
+	klogLine   = lazy.MustCompile(`^([IWEF])(\d{4} \d\d:\d\d:\d\d\.\d+) +\d+ \S+:\d+\] (.*)`)
+	logfmtLine = lazy.MustCompile(`^(?:time|ts|t|level)=`)
 	// taggedLine has its level after the time, if that is there: "[ERROR] text", "FATA[0000] text", "E | text".
-	taggedLine = regexp.MustCompile(`^[\d\s:./TZ+-]*(?:(?:[a-z]+: )?\[(?i:(` + tags + `))\]|(` + tags + `)\b|([DINWEC]) \| )` +
+	taggedLine = lazy.MustCompile(`^[\d\s:./TZ+-]*(?:(?:[a-z]+: )?\[(?i:(` + tags + `))\]|(` + tags + `)\b|([DINWEC]) \| )` +
 		`(?:\[([\d:.TZ+-]+)\]|[\d/ ]+\(\d+\) )?:?\s*(?:\S+\.go \d+: )?(.*)`)
-	panicLine = regexp.MustCompile(`^(?:panic|fatal error|SIG(?:ABRT|SEGV|BUS|ILL)): `)
+	panicLine = lazy.MustCompile(`^(?:panic|fatal error|SIG(?:ABRT|SEGV|BUS|ILL)): `)
 	// frameLine matches the lines of stack traces and usage texts. Most of them are indented.
-	frameLine    = regexp.MustCompile(`^(?:\s|$|goroutine \d|created by |\[signal |\S+\(.*\)$|exit status \d+$|[Uu]sage\b|[\w ()]+:$|(?:Run|Use|See|Try) .*help)`)
-	plainWarning = regexp.MustCompile(`(?i)^warning\b|deprecated|ignoring`)
-	leadingTime  = regexp.MustCompile(`^\d{4}[/-]\d\d[/-]\d\d[ T][\d:.,Z+-]+ `)
+	frameLine    = lazy.MustCompile(`^(?:\s|$|goroutine \d|created by |\[signal |\S+\(.*\)$|exit status \d+$|[Uu]sage\b|[\w ()]+:$|(?:Run|Use|See|Try) .*help)`)
+	plainWarning = lazy.MustCompile(`(?i)^warning\b|deprecated|ignoring`)
+	leadingTime  = lazy.MustCompile(`^\d{4}[/-]\d\d[/-]\d\d[ T][\d:.,Z+-]+ `)
 )
 
 const tags = `DEBUG|INFO|NOTICE|WARN|WARNING|ERRO|ERROR|FATA|FATAL|PANIC|CRIT|EMERG|ALERT`

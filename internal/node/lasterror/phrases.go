@@ -1,45 +1,46 @@
 package lasterror
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // What the words of a record mean. The phrases are those that many programs share.
 var (
-	complaint = regexp.MustCompile(`(?i)error\b|exception\b|\b(?:fatal|failed|cannot|can't|couldn't|unable|invalid|unknown|unrecognized|` +
+	complaint = lazy.MustCompile(`(?i)error\b|exception\b|\b(?:fatal|failed|cannot|can't|couldn't|unable|invalid|unknown|unrecognized|` +
 		`missing|denied|refused|rejected|forbidden|unauthorized|expired|mismatch|timed out|i/o timeout|unreachable|required|must|not|` +
 		`no such|no space|no route|already in use|too many|read-only|doesn't|overlaps|unsupported|corrupted|out of memory|segmentation fault)\b`)
 	// failureFirst matches a message that begins with a failure, perhaps after the name of a module.
-	failureFirst = regexp.MustCompile(`(?i)^(?:\S+: )?(?:failed|unable|cannot|can't|could not|couldn't|error)\b`)
-	wait         = regexp.MustCompile(`(?i)\b(?:waiting (?:for|on|to)|retry|retrying|trying again)\b`)
+	failureFirst = lazy.MustCompile(`(?i)^(?:\S+: )?(?:failed|unable|cannot|can't|could not|couldn't|error)\b`)
+	wait         = lazy.MustCompile(`(?i)\b(?:waiting (?:for|on|to)|retry|retrying|trying again)\b`)
 	// tolerance matches a complaint with which a program says that it carries on.
-	tolerance = regexp.MustCompile(`(?i)\b(?:skip(?:ping)?|ignor(?:ed|ing)|assuming|continuing|falling back|using default|deprecated|` +
+	tolerance = lazy.MustCompile(`(?i)\b(?:skip(?:ping)?|ignor(?:ed|ing)|assuming|continuing|falling back|using default|deprecated|` +
 		`not recommended|not configured|will retry|retrying)\b`)
-	progress = regexp.MustCompile(`(?i)\b(?:start(?:ed|ing)?|serving|listening|success(?:ful(?:ly)?)?|ready|synced|loading)\b`)
+	progress = lazy.MustCompile(`(?i)\b(?:start(?:ed|ing)?|serving|listening|success(?:ful(?:ly)?)?|ready|synced|loading)\b`)
 
 	// farewell matches what a program says while it ends, whatever the reason is.
-	farewell = regexp.MustCompile(`(?i)\b(?:shut(?:ting)? ?down|stopp(?:ing|ed)|closing|exiting|terminating)\b`)
+	farewell = lazy.MustCompile(`(?i)\b(?:shut(?:ting)? ?down|stopp(?:ing|ed)|closing|exiting|terminating)\b`)
 	// shutdownError matches errors that follow from a shutdown.
-	shutdownError = regexp.MustCompile(`(?i)(?:context|operation was) cancell?ed|shutting down|closed network connection|server (?:closed|stopped|has been stopped)|` +
+	shutdownError = lazy.MustCompile(`(?i)(?:context|operation was) cancell?ed|shutting down|closed network connection|server (?:closed|stopped|has been stopped)|` +
 		`received signal|signal: terminated|finished without leader elect`)
 	// stopSignal matches what a program logs when it is told to stop.
-	stopSignal = regexp.MustCompile(`(?i)(?:received|processing|caught) signal|signal received|\bsig(?:term|int)\b`)
+	stopSignal = lazy.MustCompile(`(?i)(?:received|processing|caught) signal|signal received|\bsig(?:term|int)\b`)
 
 	// timeout matches errors that only say that something has not happened in time.
-	timeout = regexp.MustCompile(`(?i)(?:deadline exceeded|waiting for the condition)$|leader ?election lost`)
+	timeout = lazy.MustCompile(`(?i)(?:deadline exceeded|waiting for the condition)$|leader ?election lost`)
 	// summary matches errors that only say that something else has failed.
-	summary = regexp.MustCompile(`(?i)exit (?:status|code) \d+$|^[^:]*(?:failed to start|start(?:up)? failed|errors (?:were )?found[\w ]*)[.!]*$`)
+	summary = lazy.MustCompile(`(?i)exit (?:status|code) \d+$|^[^:]*(?:failed to start|start(?:up)? failed|errors (?:were )?found[\w ]*)[.!]*$`)
 	// abort matches the line with which Go reports that a library has ended the program.
-	abort       = regexp.MustCompile(`^SIG[A-Z]+: `)
-	missingFile = regexp.MustCompile(`(/\S+): no such file or directory$`)
+	abort       = lazy.MustCompile(`^SIG[A-Z]+: `)
+	missingFile = lazy.MustCompile(`(/\S+): no such file or directory$`)
 	// runtimeExit matches how k3s and RKE2 report the end of their child.
-	runtimeExit = regexp.MustCompile(`\bcontainerd exited: exit status \d+$`)
+	runtimeExit = lazy.MustCompile(`\bcontainerd exited: exit status \d+$`)
 
 	// podReference matches how the kubelet names a pod in a line without fields.
-	podReference = regexp.MustCompile(`[\w.-]+_[\w-]+\([0-9a-f-]{32,36}\)|\bpod "[^"]+" \(UID: `)
+	podReference = lazy.MustCompile(`[\w.-]+_[\w-]+\([0-9a-f-]{32,36}\)|\bpod "[^"]+" \(UID: `)
 	// variable matches what differs between repetitions of an error: words with digits, and names of pods.
-	variable = regexp.MustCompile(`[\w.-]*[\d-][\w.-]*`)
+	variable = lazy.MustCompile(`[\w.-]*[\d-][\w.-]*`)
 )
 
 // pattern is the same for all repetitions of a record.

@@ -1,9 +1,9 @@
 package mounts
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 )
 
@@ -16,9 +16,9 @@ type Volume struct {
 
 // The root directory of the kubelet can be anywhere, so only what is below it counts.
 var (
-	withFileSystem = regexp.MustCompile(`/pods/([^/]+)/volumes/[^/~]+~([^/]+)/([^/]+)`)
-	rawBlock       = regexp.MustCompile(`/plugins/kubernetes\.io/([^/]+)/volumeDevices/publish/([^/]+)/([^/]+)$`)
-	staged         = regexp.MustCompile(`/plugins/kubernetes\.io/csi/([^/]+\.[^/]+)/[^/]+/globalmount`)
+	withFileSystem = lazy.MustCompile(`/pods/([^/]+)/volumes/[^/~]+~([^/]+)/([^/]+)`)
+	rawBlock       = lazy.MustCompile(`/plugins/kubernetes\.io/([^/]+)/volumeDevices/publish/([^/]+)/([^/]+)$`)
+	staged         = lazy.MustCompile(`/plugins/kubernetes\.io/csi/([^/]+\.[^/]+)/[^/]+/globalmount`)
 )
 
 const maxVolumeName = 60

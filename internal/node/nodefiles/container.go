@@ -3,9 +3,10 @@ package nodefiles
 import (
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // container is a container in a manifest.
@@ -38,7 +39,7 @@ func (c *container) variables() map[string]string {
 }
 
 // variableReference matches $(NAME), which the kubelet replaces, and ${NAME} and $NAME, which a shell replaces.
-var variableReference = regexp.MustCompile(`\$(?:\(\w+\)|\{\w+\}|\w+)`)
+var variableReference = lazy.MustCompile(`\$(?:\(\w+\)|\{\w+\}|\w+)`)
 
 // commandLine returns the command and its arguments, with the values of the variables that are known.
 func (c *container) commandLine() []string {
@@ -88,10 +89,10 @@ var (
 		"nice", "setpriv", "taskset", "tini", "watch-termination",
 	}
 
-	scriptOption = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
-	comment      = regexp.MustCompile(`(?m)(?:^|\s)#.*$`)
-	commandEnd   = regexp.MustCompile(`[\n;&|]|\s\d?[<>]`)
-	assignment   = regexp.MustCompile(`^\w+=`)
+	scriptOption = lazy.MustCompile(`^-[a-z]*c[a-z]*$`)
+	comment      = lazy.MustCompile(`(?m)(?:^|\s)#.*$`)
+	commandEnd   = lazy.MustCompile(`[\n;&|]|\s\d?[<>]`)
+	assignment   = lazy.MustCompile(`^\w+=`)
 )
 
 // findScript returns the script of a command such as "sh -ec SCRIPT".

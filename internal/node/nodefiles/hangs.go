@@ -3,10 +3,11 @@ package nodefiles
 import (
 	"errors"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // HangError says that a path does not respond. Whether there is a file is not known.
@@ -149,7 +150,7 @@ func (list *hangList) countNew() int {
 // mountTables has the mounts by the directory of a process. Reading them does not touch their file systems.
 type mountTables map[string][]mount
 
-var rootOfProcess = regexp.MustCompile(`^(/proc/\d+)/root(/.*)$`)
+var rootOfProcess = lazy.MustCompile(`^(/proc/\d+)/root(/.*)$`)
 
 func (tables mountTables) leadingTo(local string) (mounts []mount) {
 	process := "/proc/self"

@@ -3,10 +3,10 @@ package nodefiles
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
 )
 
@@ -20,16 +20,16 @@ type owner struct {
 var (
 	// staticPodCgroup matches the cgroup of a static pod. The kubelet calculates its UID, which has no dashes as those of
 	// other pods have. The nodes of kind have all pods below "kubelet".
-	staticPodCgroup = regexp.MustCompile(`^(?:/\.\.)*(?:/kubelet(?:\.slice)?)?(?:/(?:kubelet-)?kubepods(?:-burstable|-besteffort)?(?:\.slice)?)*(?:/burstable|/besteffort)?` +
+	staticPodCgroup = lazy.MustCompile(`^(?:/\.\.)*(?:/kubelet(?:\.slice)?)?(?:/(?:kubelet-)?kubepods(?:-burstable|-besteffort)?(?:\.slice)?)*(?:/burstable|/besteffort)?` +
 		`/(?:(?:kubelet-)?kubepods-(?:burstable-|besteffort-)?)?pod[0-9a-f]{32}(?:\.slice)?(?:/|$)`)
 	// staticPodOfRuntime is the same if the kubelet has the cgroup driver systemd, and containerd has not.
-	staticPodOfRuntime = regexp.MustCompile(`^(?:/\.\.)*(?:(?:/[^/]+\.slice)*/containerd\.service)?/kubepods-(?:burstable-|besteffort-)?pod[0-9a-f]{32}\.slice:[^/]+$`)
+	staticPodOfRuntime = lazy.MustCompile(`^(?:/\.\.)*(?:(?:/[^/]+\.slice)*/containerd\.service)?/kubepods-(?:burstable-|besteffort-)?pod[0-9a-f]{32}\.slice:[^/]+$`)
 	// serviceCgroup matches the cgroup of a service in any slice.
-	serviceCgroup = regexp.MustCompile(`^(?:/\.\.)*(?:/[^/]+\.slice)*/([^/]+)\.service$`)
+	serviceCgroup = lazy.MustCompile(`^(?:/\.\.)*(?:/[^/]+\.slice)*/([^/]+)\.service$`)
 	// secondLevelCgroup matches what may be the cgroup of a service on a node without systemd.
-	secondLevelCgroup = regexp.MustCompile(`^(?:/\.\.)*(/[^/]+)/([^/]+)$`)
+	secondLevelCgroup = lazy.MustCompile(`^(?:/\.\.)*(/[^/]+)/([^/]+)$`)
 	// tenantSlice matches the slices below which users and pods may create cgroups.
-	tenantSlice = regexp.MustCompile(`/(?:user|user-[^/]+|[^/]*kubepods[^/]*)\.slice/`)
+	tenantSlice = lazy.MustCompile(`/(?:user|user-[^/]+|[^/]*kubepods[^/]*)\.slice/`)
 )
 
 // findOwner reports whether a process belongs to a static pod or to a service that is named after the program.
@@ -85,7 +85,7 @@ func ownerOf(cgroup, program string) (found owner, trusted bool) {
 	return owner{}, match != nil && distro.IsServiceCgroup(match[1]) && match[2] == program
 }
 
-var notLetters = regexp.MustCompile(`[^a-z]+`)
+var notLetters = lazy.MustCompile(`[^a-z]+`)
 
 // isNamedAfter reports whether a service such as "etcd", "etcd3", "etcd@1" or "snap.microk8s.daemon-etcd" is named after a program.
 func isNamedAfter(service, program string) bool {

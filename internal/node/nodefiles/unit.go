@@ -4,9 +4,10 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // readUnitCommand returns how a unit of systemd starts a program. What cannot be read is left out.
@@ -54,8 +55,8 @@ func expandSpecifiers(value, file string) string {
 }
 
 var (
-	bracedVariable = regexp.MustCompile(`\$\{(\w+)\}`)
-	wholeVariable  = regexp.MustCompile(`^\$(\w+)$`)
+	bracedVariable = lazy.MustCompile(`\$\{(\w+)\}`)
+	wholeVariable  = lazy.MustCompile(`^\$(\w+)$`)
 )
 
 // expandVariables replaces variables as systemd does: ${NAME} within a word, and $NAME by any number of words.

@@ -6,8 +6,9 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 // Format is the kind of request that a service accepts.
@@ -17,10 +18,10 @@ type Format struct {
 	Encode func(m *Message, to url.URL) Request
 
 	// knownURLs matches the host and path of webhooks that belong to the service. It may be nil.
-	knownURLs *regexp.Regexp
+	knownURLs *lazy.Regexp
 	// likelyURLs matches those that may also belong to a program of the user. It may be nil. If it is not, the body
 	// of a request is a JSON object, and the service ignores unknown fields.
-	likelyURLs *regexp.Regexp
+	likelyURLs *lazy.Regexp
 }
 
 // Request is a POST request.
@@ -40,7 +41,7 @@ func Recognize(u *url.URL) (_ *Format, isGuess bool) {
 		return nil, false
 	}
 	address := strings.ToLower(u.Hostname()) + u.Path
-	matches := func(urls *regexp.Regexp) bool { return urls != nil && urls.MatchString(address) }
+	matches := func(urls *lazy.Regexp) bool { return urls != nil && urls.MatchString(address) }
 	for _, f := range Formats {
 		if matches(f.knownURLs) || matches(f.likelyURLs) {
 			return f, !matches(f.knownURLs)

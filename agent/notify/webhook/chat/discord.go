@@ -2,13 +2,14 @@ package chat
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 var discord = &Format{
 	Name:      "discord",
-	knownURLs: regexp.MustCompile(`^(\w+\.)?discord(app)?\.com/api/(v\d+/)?webhooks/`),
+	knownURLs: lazy.MustCompile(`^(\w+\.)?discord(app)?\.com/api/(v\d+/)?webhooks/`),
 	Encode:    encodeDiscord,
 }
 

@@ -1,10 +1,10 @@
 package chat
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -28,7 +28,7 @@ const (
 )
 
 // activeInCode matches what may end a code block, or what a service may take for a link or a mention even there.
-var activeInCode = regexp.MustCompile("```|<.*>|\\B@[a-zA-Z]|[^\\PC\\n]")
+var activeInCode = lazy.MustCompile("```|<.*>|\\B@[a-zA-Z]|[^\\PC\\n]")
 
 // clip returns a copy in which no part is longer than limit bytes. A command that is cut or escaped could do harm, so
 // it is shown as it is or not at all.

@@ -4,17 +4,17 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 var ntfy = &Format{
 	Name:      "ntfy",
-	knownURLs: regexp.MustCompile(`^ntfy\.sh/`),
+	knownURLs: lazy.MustCompile(`^ntfy\.sh/`),
 	Encode:    encodeNtfy,
 }
 

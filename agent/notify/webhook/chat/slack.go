@@ -2,13 +2,14 @@ package chat
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 )
 
 var slack = &Format{
 	Name:      "slack",
-	knownURLs: regexp.MustCompile(`^hooks\.slack(-gov)?\.com/services/`),
+	knownURLs: lazy.MustCompile(`^hooks\.slack(-gov)?\.com/services/`),
 	Encode: func(m *Message, to url.URL) Request {
 		return NewJSONRequest(to, slackMessage{Text: m.fit(maxSlackText, slackMarkup.render)})
 	},
@@ -17,7 +18,7 @@ var slack = &Format{
 // mattermost accepts the requests of Slack, but reads their text as standard Markdown.
 var mattermost = &Format{
 	Name:       "mattermost",
-	likelyURLs: regexp.MustCompile(`/hooks/[a-z0-9]{26}$`),
+	likelyURLs: lazy.MustCompile(`/hooks/[a-z0-9]{26}$`),
 	Encode: func(m *Message, to url.URL) Request {
 		return NewJSONRequest(to, slackMessage{Text: m.fit(maxSlackText, mattermostMarkup.render)})
 	},

@@ -3,17 +3,17 @@ package chat
 import (
 	"encoding/json"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/lazy"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 var teams = &Format{
 	Name:      "teams",
-	knownURLs: regexp.MustCompile(`^[^/]+\.webhook\.office\.com/`),
+	knownURLs: lazy.MustCompile(`^[^/]+\.webhook\.office\.com/`),
 	// Every workflow with an HTTP trigger has such a URL, whatever it does with the request.
-	likelyURLs: regexp.MustCompile(`^[^/]+\.(api\.powerplatform|logic\.azure)\.com/.*/triggers/manual/`),
+	likelyURLs: lazy.MustCompile(`^[^/]+\.(api\.powerplatform|logic\.azure)\.com/.*/triggers/manual/`),
 	Encode: func(m *Message, to url.URL) Request {
 		return NewJSONRequest(to, json.RawMessage(m.fit(maxTeamsBody, renderTeams)))
 	},
