@@ -39,11 +39,13 @@ that it is about. Checks share times with a precision of one microsecond.
 Metrics with the scope *cluster* are on ` + "`/metrics`" + ` of every node, with the series of all nodes. All others,
 including ` + "`go_*`, `process_*`" + ` and ` + "`grapevine_build_info`" + `, are only on ` + "`/metrics/local`" + ` of their node.
 `)
+	var ofChecks []*check.Metric
 	for _, c := range collectors.Checks {
-		if c.Metrics != nil && len(c.Metrics.List) > 0 {
-			section(b, "Check "+c.Name, "", c.Metrics.List)
+		if c.Metrics != nil {
+			ofChecks = append(ofChecks, c.Metrics.List...)
 		}
 	}
+	section(b, "Single checks", "Each name begins with that of its [check](checks.md).", ofChecks)
 	section(b, "Every check", "", schedule.Metrics.List)
 
 	var view []*check.Metric

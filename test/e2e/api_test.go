@@ -21,7 +21,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/test/real"
 )
 
-var update = flag.Bool("update", false, "write the examples of docs/api.md; then run make docs")
+var update = flag.Bool("update", false, "write the examples to which docs/api.md links")
 
 // exampleConfig has a check that always fails.
 const exampleConfig = `
@@ -66,7 +66,7 @@ func TestAPI(t *testing.T) {
 		strings.TrimPrefix(asked.URL, "http://"), "10.0.0.1:9797",
 		strings.TrimPrefix(failing.URL, "http://"), "10.0.0.2:9797",
 		"127.0.0.", "10.0.0.",
-		status.Version, "VERSION", // make docs writes the newest one
+		status.Version, "VERSION",
 	)
 	for path, example := range map[string]string{"/api/v1/status": "status.json", "/api/v1/history": "history.json", "/sd": "sd.json"} {
 		body, err := request(t.Context(), http.MethodGet, asked.URL+path)
@@ -115,7 +115,7 @@ func compareExample(t *testing.T, file, answer string) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(withoutTimes(t, string(example)), withoutTimes(t, answer)); diff != "" {
-		t.Errorf("%s is outdated: run go test ./test/e2e -run TestAPI -update, then make docs (-example +answer):\n%s", file, diff)
+		t.Errorf("%s is outdated: run go test ./test/e2e -run TestAPI -update (-example +answer):\n%s", file, diff)
 	}
 }
 

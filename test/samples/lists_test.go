@@ -70,7 +70,7 @@ func TestMetricsAreKept(t *testing.T) {
 
 func TestAPIFieldsAreKept(t *testing.T) {
 	markup := regexp.MustCompile("`|\\[|\\]\\(#\\w+\\)|, optional")
-	row := regexp.MustCompile(`(?m)^\| (\w+) \| (.*?) \|`)
+	row := regexp.MustCompile(`(?m)^- (\w+) \((.*?)\): `)
 	embeds := regexp.MustCompile(`all fields of (\w+)`)
 	sections := map[string]string{}
 	for section := range strings.SplitSeq(markup.ReplaceAllString(readCurrent(t, "docs/api.md"), ""), "\n### ") {
