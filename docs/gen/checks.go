@@ -62,7 +62,7 @@ func shorten(block *yaml.Node, checkName string, explainedIn map[string]string) 
 		return
 	}
 	for pair := range slices.Chunk(block.Content, 2) {
-		key, value := pair[0], pair[1]
+		key := pair[0]
 		if key.Value == "critical" {
 			block.Style = yaml.FlowStyle
 		}
@@ -71,7 +71,7 @@ func shorten(block *yaml.Node, checkName string, explainedIn map[string]string) 
 		} else if strings.Count(key.HeadComment, " ") > 4 { // a shorter one is no longer than the reference
 			explainedIn[key.HeadComment] = checkName
 		}
-		shorten(value, checkName, explainedIn)
+		shorten(pair[1], checkName, explainedIn)
 	}
 }
 
