@@ -218,7 +218,7 @@ bench-program:
 	@mkdir -p $(BIN) && $(GO) build -o $(BIN)/bench ./test/bench
 
 .PHONY: bench-agent
-bench-agent: bench-program build packages $(BIN)/grapevine-$(baseline) $(BIN)/etcd $(BIN)/node_exporter $(addprefix $(BIN)/,$(kube)) ## Measure the agent beside the latest release and node_exporter (BENCH_ARGS='--duration=10m')
+bench-agent: bench-program kubeadm-programs $(BIN)/grapevine-$(baseline) $(BIN)/node_exporter ## Measure the chart beside the latest release and node_exporter in a cluster of kubeadm, seven minutes (BENCH_ARGS=--interactive)
 	@exec $(BIN)/bench agent $(BENCH_ARGS)
 
 .PHONY: bench-scrape

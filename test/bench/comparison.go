@@ -1,78 +1,48 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
+	"text/tabwriter"
 
-	dto "github.com/prometheus/client_model/go"
-
-	"github.com/grapevine-mesh/grapevine/test/real"
+	"github.com/grapevine-mesh/grapevine/test/released"
 )
 
-func agentTargets(version string, agents []*real.Agent) []*target {
-	var targets []*target
-	for _, agent := range agents {
-		targets = append(targets, &target{name: version + "/" + agent.Name, url: agent.URL + "/metrics", pid: agent.Pid()})
+// printCosts prints the costs on each node, and their mean. The versions may elect different nodes, which pay more, so
+// the mean is the fairest comparison.
+func printCosts(nodes []*node, out io.Writer) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "node\tprogram\tCPU, % of a core\theap, MB\tresident, MB")
+	for _, n := range nodes {
+		printComparison(table, n.name, n)
 	}
-	return targets
+	printComparison(table, "mean", nodes...)
+	return table.Flush()
 }
 
-// meanCost returns the mean of the figures that are compared.
-func meanCost(targets []*target) cost {
-	var mean cost
-	count := float64(len(targets))
-	for _, t := range targets {
-		mean.cpu += t.cost.cpu / count
-		mean.rss += t.cost.rss / count
-		mean.anon += t.cost.anon / count
-	}
-	return mean
-}
-
-func (c cost) comparedWith(base cost) string {
-	return fmt.Sprintf("cpu=%.2f rss=%.2f more_anon_mb=%.1f", c.cpu/base.cpu, c.rss/base.rss, c.anon-base.anon)
-}
-
-// findAsker returns the index of the agent that asks for the whole cluster, which has the most work.
-func findAsker(ctx context.Context, agents []*real.Agent) (int, error) {
-	for i, agent := range agents {
-		families, err := agent.Scrape(ctx, "/metrics/local")
-		if err != nil {
-			return 0, err
+func printComparison(table io.Writer, title string, nodes ...*node) {
+	row := func(program func(*node) *target) cost {
+		var mean cost
+		for _, n := range nodes {
+			c := program(n).cost()
+			mean.cpu += c.cpu / float64(len(nodes))
+			mean.heap += c.heap / float64(len(nodes))
+			mean.resident += c.resident / float64(len(nodes))
 		}
-		if families["grapevine_cluster_unschedulable_pods"] != nil {
-			return i, nil
+		t := program(nodes[0])
+		name := t.name
+		if t.isElected && len(nodes) == 1 {
+			name += " (elected)"
 		}
+		fmt.Fprintf(table, "%s\t%s\t%.3f\t%.1f\t%.1f\n", title, name, mean.cpu, mean.heap, mean.resident)
+		return mean
 	}
-	return 0, errors.New("no ratios, because no agent follows the objects of the cluster: leave the check cluster on, and measure for a minute or more")
-}
-
-// printChecks prints which checks an agent runs, and which of them are not OK. Those may do more or less than usual.
-func printChecks(ctx context.Context, version string, agent *real.Agent, out io.Writer) error {
-	families, err := agent.Scrape(ctx, "/metrics/local")
-	if err != nil {
-		return err
+	current := row(func(n *node) *target { return n.current })
+	older := row(func(n *node) *target { return n.released })
+	exporter := row(func(n *node) *target { return n.exporter })
+	ratios := func(name string, base cost) {
+		fmt.Fprintf(table, "%s\tratio to %s\t%.2f\t%.2f\t%.2f\n", title, name, current.cpu/base.cpu, current.heap/base.heap, current.resident/base.resident)
 	}
-	enabled := nonzeroChecks(families["grapevine_check_enabled"])
-	notOK := nonzeroChecks(families["grapevine_check_status"])
-	fmt.Fprintf(out, "case=%s checks=%s not_ok=%s\n", version, enabled, notOK)
-	return nil
-}
-
-// nonzeroChecks returns the checks for which a gauge is not 0, separated by commas.
-func nonzeroChecks(family *dto.MetricFamily) string {
-	var names []string
-	for _, m := range family.GetMetric() {
-		for _, l := range m.GetLabel() {
-			if l.GetName() == "check" && m.GetGauge().GetValue() != 0 {
-				names = append(names, l.GetValue())
-			}
-		}
-	}
-	slices.Sort(names)
-	return strings.Join(slices.Compact(names), ",")
+	ratios(released.Latest, older)
+	ratios("node_exporter", exporter)
 }

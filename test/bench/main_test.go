@@ -24,7 +24,6 @@ func TestInvalidArguments(t *testing.T) {
 	t.Parallel()
 	for args, message := range map[string]string{
 		"agent --duration=1s":              "--interval",
-		"agent --peers=51":                 "--peers",
 		"clients --clients=0":              "--clients",
 		"serve --nodes=-1":                 "--nodes",
 		"serve --change-interval=-1s":      "--change-interval",

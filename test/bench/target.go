@@ -3,136 +3,105 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"github.com/grapevine-mesh/grapevine/test/machine"
 )
 
 const mb = 1e6
 
-// target is a program that is scraped while its cost is measured.
+// target is a program on one machine, which is scraped while the cost of all its processes is measured.
 type target struct {
-	name string
-	url  string
-	pid  int
+	name      string
+	machine   *machine.Machine
+	url       string
+	scraper   *scraper
+	processes []procfs.Proc
 
-	began       time.Time
-	cpuAtBegin  time.Duration // processor time
-	scrapes     int
-	scrapeBytes int64 // of the last scrape, compressed
-	cost        cost
+	samples   []sample // one after each scrape
+	isElected bool     // it follows the objects of the cluster for all agents
 }
 
-// cost is what the kernel reports about a process.
+// sample is what the kernel reports about the processes of a target.
+type sample struct {
+	at       time.Time
+	cpu      time.Duration // since they started
+	heap     float64       // anonymous memory in MB, which includes stacks
+	resident float64       // MB
+}
+
+// cost is the mean use of a target.
 type cost struct {
-	seconds float64 // duration of the measurement
-	cpu     float64 // ratio of one core
-	rss     float64 // most resident memory after a scrape, in MB
-	peak    float64 // most resident memory since the start, in MB
-	pss     float64 // resident memory in MB, with a part of what other processes share
-	anon    float64 // anonymous memory in MB, which is not part of a file
+	cpu      float64 // percent of one core
+	heap     float64
+	resident float64
 }
 
-// String returns a line of KEY=VALUE.
-func (t *target) String() string {
-	return fmt.Sprintf("case=%s cpu_ratio=%.5f rss_mb=%.1f rss_peak_mb=%.1f pss_mb=%.1f anon_mb=%.1f seconds=%.0f scrapes=%d scrape_bytes=%d",
-		t.name, t.cost.cpu, t.cost.rss, t.cost.peak, t.cost.pss, t.cost.anon, t.cost.seconds, t.scrapes, t.scrapeBytes)
+func newTarget(name string, m *machine.Machine, port int) *target {
+	s := newScraper()
+	s.client.Transport = &http.Transport{DisableCompression: true, DialContext: m.Host.Dial}
+	return &target{name: name, machine: m, url: fmt.Sprintf("http://%s:%d", m.Address, port), scraper: s}
 }
 
-// begin starts the measurement.
-func (t *target) begin() (err error) {
-	t.cpuAtBegin, err = processorTime(t.pid)
-	t.began = time.Now()
-	t.scrapes = 0
-	t.cost = cost{}
-	return err
-}
+func (t *target) String() string { return t.name + " on " + t.machine.Name }
 
-// end completes the cost.
-func (t *target) end() error {
-	cpu, err := processorTime(t.pid)
-	if err != nil {
-		return err
-	}
-	t.cost.seconds = time.Since(t.began).Seconds()
-	t.cost.cpu = (cpu - t.cpuAtBegin).Seconds() / t.cost.seconds
-	proc, err := procfs.NewProc(t.pid)
-	if err != nil {
-		return fmt.Errorf("measuring %s: %w", t.name, err)
-	}
-	status, err := proc.NewStatus()
-	if err != nil {
-		return fmt.Errorf("measuring %s: %w", t.name, err)
-	}
-	maps, err := proc.ProcSMapsRollup()
-	if err != nil {
-		return fmt.Errorf("measuring %s: %w", t.name, err)
-	}
-	t.cost.peak = float64(status.VmHWM) / mb
-	t.cost.pss = float64(maps.Pss) / mb
-	t.cost.anon = float64(maps.Anonymous) / mb
-	return nil
-}
-
-func (t *target) readStat() (procfs.ProcStat, error) {
-	proc, err := procfs.NewProc(t.pid)
-	if err != nil {
-		return procfs.ProcStat{}, fmt.Errorf("measuring %s: %w", t.name, err)
-	}
-	stat, err := proc.Stat()
-	if err != nil {
-		return procfs.ProcStat{}, fmt.Errorf("measuring %s: %w", t.name, err)
-	}
-	return stat, nil
-}
-
-// scrape requests the metrics as Prometheus does, and measures the memory.
+// scrape requests the metrics as Prometheus does, and adds a sample.
 func (t *target) scrape(ctx context.Context) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.url, nil)
-	if err != nil {
+	if _, _, err := t.scraper.scrape(ctx, t.url+"/metrics", "gzip"); err != nil {
 		return err
 	}
-	req.Header.Set("Accept", "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5")
-	req.Header.Set("Accept-Encoding", "gzip")
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return fmt.Errorf("scraping %s: %w", t.name, err)
+	s := sample{at: time.Now()}
+	for _, p := range t.processes {
+		cpu, err := processorTime(p.PID)
+		if err != nil {
+			return err
+		}
+		status, err := p.NewStatus()
+		if err != nil {
+			return err
+		}
+		s.cpu += cpu
+		s.heap += float64(status.RssAnon) / mb
+		s.resident += float64(status.VmRSS) / mb
 	}
-	defer func() { _ = resp.Body.Close() }()
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("scraping %s: %s", t.name, resp.Status)
-	}
-	t.scrapeBytes, err = io.Copy(io.Discard, resp.Body)
-	if err != nil {
-		return fmt.Errorf("scraping %s: %w", t.name, err)
-	}
-	t.scrapes++
-	stat, err := t.readStat()
-	if err != nil {
-		return err
-	}
-	t.cost.rss = max(t.cost.rss, float64(stat.ResidentMemory())/mb)
+	t.samples = append(t.samples, s)
 	return nil
 }
 
-// scrapeAll scrapes all targets at an interval, until duration has passed.
-func scrapeAll(ctx context.Context, targets []*target, duration, interval time.Duration) error {
+// cost needs two samples or more.
+func (t *target) cost() cost {
+	first := t.samples[0]
+	last := t.samples[len(t.samples)-1]
+	c := cost{cpu: 100 * (last.cpu - first.cpu).Seconds() / last.at.Sub(first.at).Seconds()}
+	for _, s := range t.samples {
+		c.heap += s.heap / float64(len(t.samples))
+		c.resident += s.resident / float64(len(t.samples))
+	}
+	return c
+}
+
+// measureTargets replaces the samples of all targets by those of the next duration.
+func measureTargets(ctx context.Context, targets []*target, duration, interval time.Duration) error {
+	for _, t := range targets {
+		t.samples = nil
+	}
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	end := time.After(duration)
-	for {
+	for remaining := duration; ; remaining -= interval {
 		for _, t := range targets {
 			if err := t.scrape(ctx); err != nil {
-				return err
+				return fmt.Errorf("measuring %s: %w", t, err)
 			}
+		}
+		if remaining < interval {
+			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-end:
-			return nil
 		case <-tick.C:
 		}
 	}
