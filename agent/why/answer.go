@@ -8,6 +8,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
@@ -66,7 +67,14 @@ type Cause struct {
 	Nodes    []string   `json:"nodes,omitempty"`
 	Evidence []Evidence `json:"evidence,omitempty"`
 
-	group *diagnosis.Group
+	group      *diagnosis.Group
+	showsNodes bool // in the text for people
+}
+
+// isSeenBeyond reports whether it was seen on a node other than these. A silent node has not seen anything.
+func (c *Cause) isSeenBeyond(nodes []string) bool {
+	isSilence := fault.Name(diagnosis.FaultOfID(c.ID)) == fault.Silent
+	return !isSilence && slices.ContainsFunc(c.Nodes, func(node string) bool { return !slices.Contains(nodes, node) })
 }
 
 // id is empty for nil.
@@ -151,7 +159,7 @@ func (q *inquiry) describe(f *finding) Finding {
 		return described
 	}
 	described.Command = "grapevine status"
-	described.Cause = &Cause{ID: clip(f.cause.ID), Text: clip(f.cause.Text)}
+	described.Cause = &Cause{ID: clip(f.cause.ID), Text: clip(f.cause.Text), showsNodes: f.cause.isSeenBeyond(f.nodes)}
 	for _, node := range f.cause.Nodes {
 		described.Cause.Nodes = append(described.Cause.Nodes, clip(node))
 	}

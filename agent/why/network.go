@@ -3,7 +3,6 @@ package why
 import (
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -40,7 +39,7 @@ func (q *inquiry) explainNetwork(pod *corev1.Pod) *reason {
 type comparison map[string]struct{ works, fails bool }
 
 func revisionOf(pod *corev1.Pod) string {
-	return pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] + " " + pod.Labels[appsv1.ControllerRevisionHashLabelKey]
+	return pod.Labels[templateHashLabel] + " " + pod.Labels[revisionHashLabel]
 }
 
 func (q *inquiry) compareReplicas(pods []*corev1.Pod) comparison {

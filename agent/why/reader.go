@@ -8,7 +8,6 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
-	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -35,8 +34,8 @@ type reader struct {
 	nodes       cache[corev1.Node]
 	claims      cache[corev1.PersistentVolumeClaim]
 	volumes     cache[corev1.PersistentVolume]
-	classes     cache[storagev1.StorageClass]
-	attachments cache[storagev1.VolumeAttachment]
+	classes     cache[storageClass]
+	attachments cache[volumeAttachment]
 
 	events       map[types.UID][]corev1.Event
 	hasAllEvents bool // events has those of the whole namespace
@@ -47,8 +46,8 @@ func newReader(api *kube.UserClient, namespace string) *reader {
 	r.nodes = cache[corev1.Node]{reader: r, what: "nodes", path: "/api/v1/nodes"}
 	r.claims = cache[corev1.PersistentVolumeClaim]{reader: r, what: "claims", path: r.path("/api/v1", "persistentvolumeclaims")}
 	r.volumes = cache[corev1.PersistentVolume]{reader: r, what: "volumes", path: "/api/v1/persistentvolumes"}
-	r.classes = cache[storagev1.StorageClass]{reader: r, what: "storage classes", path: "/apis/storage.k8s.io/v1/storageclasses"}
-	r.attachments = cache[storagev1.VolumeAttachment]{reader: r, what: "volume attachments", path: "/apis/storage.k8s.io/v1/volumeattachments"}
+	r.classes = cache[storageClass]{reader: r, what: "storage classes", path: "/apis/storage.k8s.io/v1/storageclasses"}
+	r.attachments = cache[volumeAttachment]{reader: r, what: "volume attachments", path: "/apis/storage.k8s.io/v1/volumeattachments"}
 	return r
 }
 
@@ -111,7 +110,7 @@ func list[T any](ctx context.Context, r *reader, what string, l kube.List[T, *T]
 	return objects, isComplete
 }
 
-// trim removes the large fields that explain nothing. T is a type of k8s.io/api.
+// trim removes the large fields that explain nothing. T embeds metav1.ObjectMeta.
 func trim[T any](object *T) metav1.Object {
 	switch o := any(object).(type) {
 	case *corev1.Node:

@@ -78,9 +78,9 @@ func (q *inquiry) explainBackends(ctx context.Context, service *corev1.Service) 
 // explainNoPods asks the workload that should have created the pods of a Service, if there is one.
 func (q *inquiry) explainNoPods(ctx context.Context, selector labels.Selector) {
 	workloads := slices.Concat(
-		listWorkloads(ctx, q, "deployments", ofDeployment),
-		listWorkloads(ctx, q, "statefulsets", ofStatefulSet),
-		listWorkloads(ctx, q, "daemonsets", ofDaemonSet),
+		q.listWorkloads(ctx, "deployment"),
+		q.listWorkloads(ctx, "statefulset"),
+		q.listWorkloads(ctx, "daemonset"),
 	)
 	mayLackWorkload := len(q.missed) > 0
 	workloads = slices.DeleteFunc(workloads, func(w workload) bool { return !selector.Matches(labels.Set(w.podLabels)) })

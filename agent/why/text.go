@@ -61,7 +61,7 @@ func (f *Finding) details(object Object) (lines []Evidence) {
 	lines = append(lines, f.Evidence...)
 	if c := f.Cause; c != nil {
 		cause := c.Text
-		if slices.ContainsFunc(c.Nodes, func(node string) bool { return !strings.Contains(c.Text, node) }) {
+		if c.showsNodes {
 			cause += " (seen on " + text.List(c.Nodes, 3) + ")"
 		}
 		lines = append(append(lines, Evidence{"Cause", cause}), c.Evidence...)

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	storagev1 "k8s.io/api/storage/v1"
 
 	"github.com/grapevine-mesh/grapevine/collectors/pods/podstart"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
@@ -147,8 +146,8 @@ func (q *inquiry) explainNamedVolume(ctx context.Context, name string) *reason {
 	return q.awaitsController("is not bound yet")
 }
 
-func (q *inquiry) explainProvisioning(ctx context.Context, claim *corev1.PersistentVolumeClaim, class *storagev1.StorageClass, failure corev1.Event) *reason {
-	waitsForPod := class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer
+func (q *inquiry) explainProvisioning(ctx context.Context, claim *corev1.PersistentVolumeClaim, class *storageClass, failure corev1.Event) *reason {
+	waitsForPod := class.VolumeBindingMode == "WaitForFirstConsumer"
 	isAsked := q.lastEvent(ctx, claim.UID, "ExternalProvisioning").Reason != ""
 	hasBegun := q.lastEvent(ctx, claim.UID, "Provisioning").Reason != ""
 	switch {

@@ -42,9 +42,9 @@ type kind struct {
 func kinds() []kind {
 	return []kind{
 		{"pod", "po", (*inquiry).explainOnePod},
-		{"deployment", "deploy", explainerOf(ofDeployment)},
-		{"statefulset", "sts", explainerOf(ofStatefulSet)},
-		{"daemonset", "ds", explainerOf(ofDaemonSet)},
+		{"deployment", "deploy", (*inquiry).explainOneWorkload},
+		{"statefulset", "sts", (*inquiry).explainOneWorkload},
+		{"daemonset", "ds", (*inquiry).explainOneWorkload},
 		{"job", "job", (*inquiry).explainJob},
 		{"service", "svc", (*inquiry).explainService},
 		{"persistentvolumeclaim", "pvc", (*inquiry).explainOneClaim},

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -35,49 +34,36 @@ type workload struct {
 
 const appsGroup = "/apis/apps/v1"
 
-func ofDeployment(d *appsv1.Deployment) workload {
+func newWorkload(kind string, o *appsObject) workload {
 	w := workload{
-		ObjectMeta: &d.ObjectMeta, kind: "deployment", selector: d.Spec.Selector, podLabels: d.Spec.Template.Labels,
-		wanted: *cmp.Or(d.Spec.Replicas, new(int32(1))), observed: d.Status.ObservedGeneration,
+		ObjectMeta: &o.ObjectMeta, kind: kind, selector: o.Spec.Selector, podLabels: o.Spec.Template.Metadata.Labels,
+		wanted: *cmp.Or(o.Spec.Replicas, new(int32(1))), observed: o.Status.ObservedGeneration,
 	}
-	w.isPaused = d.Spec.Paused && d.Status.UpdatedReplicas < w.wanted
-	for _, c := range d.Status.Conditions {
-		if c.Type == appsv1.DeploymentReplicaFailure || c.Reason == "ReplicaSetCreateError" {
+	if kind == "daemonset" {
+		w.wanted = o.Status.DesiredNumberScheduled
+	}
+	w.isPaused = o.Spec.Paused && o.Status.UpdatedReplicas < w.wanted
+	for _, c := range o.Status.Conditions {
+		if c.Type == "ReplicaFailure" || c.Reason == "ReplicaSetCreateError" {
 			w.refusal = c.Message
 		}
 	}
 	return w
 }
 
-func ofStatefulSet(s *appsv1.StatefulSet) workload {
-	return workload{
-		ObjectMeta: &s.ObjectMeta, kind: "statefulset", selector: s.Spec.Selector, podLabels: s.Spec.Template.Labels,
-		wanted: *cmp.Or(s.Spec.Replicas, new(int32(1))), observed: s.Status.ObservedGeneration,
+func (q *inquiry) explainOneWorkload(ctx context.Context) error {
+	object, err := read[appsObject](ctx, q, appsGroup, q.Kind+"s")
+	if err == nil {
+		q.explainWorkload(ctx, newWorkload(q.Kind, object))
 	}
+	return err
 }
 
-func ofDaemonSet(d *appsv1.DaemonSet) workload {
-	return workload{
-		ObjectMeta: &d.ObjectMeta, kind: "daemonset", selector: d.Spec.Selector, podLabels: d.Spec.Template.Labels,
-		wanted: d.Status.DesiredNumberScheduled, observed: d.Status.ObservedGeneration,
-	}
-}
-
-// explainerOf returns the function that explains a kind of workload.
-func explainerOf[T any](convert func(*T) workload) func(*inquiry, context.Context) error {
-	return func(q *inquiry, ctx context.Context) error {
-		object, err := read[T](ctx, q, appsGroup, q.Kind+"s")
-		if err == nil {
-			q.explainWorkload(ctx, convert(object))
-		}
-		return err
-	}
-}
-
-func listWorkloads[T any](ctx context.Context, q *inquiry, resource string, convert func(*T) workload) (workloads []workload) {
-	objects, _ := list(ctx, q.reader, resource, kube.List[T, *T]{Path: q.path(appsGroup, resource)})
+func (q *inquiry) listWorkloads(ctx context.Context, kind string) (workloads []workload) {
+	resource := kind + "s"
+	objects, _ := list(ctx, q.reader, resource, kube.List[appsObject, *appsObject]{Path: q.path(appsGroup, resource)})
 	for _, object := range objects {
-		workloads = append(workloads, convert(object))
+		workloads = append(workloads, newWorkload(kind, object))
 	}
 	return workloads
 }
@@ -88,7 +74,7 @@ func (q *inquiry) podsOf(ctx context.Context, w workload) (pods []*corev1.Pod, i
 	pods, isComplete = list(ctx, q.reader, "pods", kube.List[corev1.Pod, *corev1.Pod]{Path: q.path("/api/v1", "pods"), Labels: labels})
 	return slices.DeleteFunc(pods, func(pod *corev1.Pod) bool {
 		owner := cmp.Or(metav1.GetControllerOf(pod), &metav1.OwnerReference{})
-		isOfReplicaSet := w.kind == "deployment" && owner.Name == w.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
+		isOfReplicaSet := w.kind == "deployment" && owner.Name == w.Name+"-"+pod.Labels[templateHashLabel]
 		return owner.UID != w.UID && !isOfReplicaSet
 	}), isComplete
 }

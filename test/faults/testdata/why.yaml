@@ -209,7 +209,7 @@
         THE CLUSTER: its pod needs the storage driver disk.example.com, which is not registered on node-1
         Pods:      no-driver-*
         Message:   MountVolume.MountDevice failed for volume "disk" : kubernetes.io/csi: attacher.MountDevice failed to create newCsiDriverClient: driver name disk.example.com not found in the list of registered CSI drivers
-        Cause:     volumes of disk.example.com cannot be mounted (seen on node-1)
+        Cause:     volumes of disk.example.com cannot be mounted
         More:      grapevine status
 
         Looked at: the deployment, pods, events, nodes, the agents' status
@@ -410,7 +410,7 @@
       answer: |
         THE CLUSTER: its pod is on a node that is not ready: node-1
         Pods:      no-kubelet-*
-        Cause:     kubelet has failed: connection refused (seen on node-1)
+        Cause:     kubelet has failed: connection refused
         Error:     failed to load kubelet config file, path: /var/lib/kubelet/config.yaml, error: failed to load Kubelet config file /var/lib/kubelet/config.yaml, error failed to decode: json: cannot unmarshal string into Go struct field KubeletConfiguration.maxPods of type int32 (in kubelet.service on node-1)
         Changed:   /var/lib/kubelet/config.yaml on node-1 (new setting maxPods=many), * before the problem
         More:      grapevine status
