@@ -8,10 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	_ "github.com/grapevine-mesh/grapevine/cmd/grapevine/early" // runs this command before main
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod/podserver"
 )
 
-// probePodCommand is what the probe pod runs.
+// probePodCommand is what the probe pod runs, unless package early has recognized its command line.
 func probePodCommand() *cobra.Command {
 	var socket, addresses string
 	cmd := &cobra.Command{
@@ -20,10 +22,13 @@ func probePodCommand() *cobra.Command {
 		Hidden: true,
 		Args:   noArgs,
 		RunE: runs(func(ctx context.Context, _, _ io.Writer) (int, error) {
-			return 0, probepod.Run(ctx, socket, addresses)
+			if _, err := probepod.ParseAddresses(addresses); err != nil {
+				return 0, err
+			}
+			return 0, podserver.Run(ctx, socket, addresses)
 		}),
 	}
-	cmd.Flags().StringVar(&socket, "socket", "/probe/socket", "Unix socket to which the agent connects.")
+	cmd.Flags().StringVar(&socket, "socket", podserver.DefaultSocket, "Unix socket to which the agent connects.")
 	cmd.Flags().StringVar(&addresses, "addresses", "", "Addresses of this pod, separated by commas.")
 	return cmd
 }

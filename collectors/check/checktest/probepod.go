@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod"
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod/podserver"
 	"github.com/grapevine-mesh/grapevine/test/try"
 )
 
@@ -32,7 +33,7 @@ func ProbePod(t testing.TB, addr netip.Addr, create func(family, kind, protocol 
 	var running sync.WaitGroup
 	running.Go(func() {
 		defer cancel()
-		if err := errors.Join(probepod.Serve(ctx, path, addr.String(), create), os.RemoveAll(directory)); err != nil {
+		if err := errors.Join(podserver.Serve(ctx, path, addr.String(), create), os.RemoveAll(directory)); err != nil {
 			t.Error(err)
 		}
 	})

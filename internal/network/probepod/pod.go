@@ -12,16 +12,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod/podserver"
 )
 
 // Port is that of the echo responder in each probe pod.
 const Port = 7998
-
-// A connection carries one request: a key of socketKinds, or askAddresses. After the latter it stays open until the pod
-// or the agent ends.
-const askAddresses = "addresses"
-
-const maxMessage = 128 // bytes
 
 // Pod is the agent's connection to the probe pod of its node.
 type Pod struct {
@@ -34,11 +30,11 @@ type Pod struct {
 
 // Connect connects to the pod that serves the Unix socket at path.
 func Connect(path string) (*Pod, error) {
-	session, err := request(path, askAddresses)
+	session, err := request(path, podserver.AskAddresses)
 	if err != nil {
 		return nil, err
 	}
-	addrs, err := parseAddresses(readMessage(session))
+	addrs, err := ParseAddresses(podserver.ReadMessage(session))
 	if err != nil {
 		return nil, errors.Join(err, session.Close())
 	}
@@ -46,7 +42,8 @@ func Connect(path string) (*Pod, error) {
 	return &Pod{Addrs: addrs, path: path, session: session}, nil
 }
 
-func parseAddresses(list string) ([]netip.Addr, error) {
+// ParseAddresses reads the addresses of a pod, which are separated by commas.
+func ParseAddresses(list string) ([]netip.Addr, error) {
 	var addrs []netip.Addr
 	for _, field := range strings.SplitN(list, ",", 2) {
 		addr, err := netip.ParseAddr(field)
@@ -72,7 +69,7 @@ func (p *Pod) Close() {
 func (p *Pod) Wait(ctx context.Context) {
 	stop := context.AfterFunc(ctx, p.Close)
 	defer stop()
-	readMessage(p.session)
+	podserver.ReadMessage(p.session)
 	p.Close()
 }
 
@@ -87,11 +84,4 @@ func (p *Pod) AddrFor(remote netip.Addr) (_ netip.Addr, ok bool) {
 		}
 	}
 	return netip.Addr{}, false
-}
-
-// readMessage returns "" if the connection ends.
-func readMessage(conn net.Conn) string {
-	message := make([]byte, maxMessage)
-	length, _ := conn.Read(message)
-	return string(message[:length])
 }

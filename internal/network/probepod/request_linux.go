@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/internal/network/probepod/podserver"
 )
 
 // requestTimeout is short, because the wait for a socket counts against the timeout of a probe.
@@ -38,7 +40,7 @@ func (p *Pod) receiveSocket(network string) (int, error) {
 	}
 	defer conn.Close()
 	control := make([]byte, unix.CmsgLen(4)) // the kernel closes descriptors beyond the first
-	_, length, _, _, err := conn.ReadMsgUnix(make([]byte, maxMessage), control)
+	_, length, _, _, err := conn.ReadMsgUnix(make([]byte, podserver.MaxMessage), control)
 	if err != nil {
 		return 0, err
 	}

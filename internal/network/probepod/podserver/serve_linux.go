@@ -1,24 +1,27 @@
-package probepod
+package podserver
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"net"
 	"os"
 	"sync"
+	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 )
 
 var socketKinds = map[string]struct{ family, kind int }{
-	"tcp4": {unix.AF_INET, unix.SOCK_STREAM},
-	"tcp6": {unix.AF_INET6, unix.SOCK_STREAM},
-	"udp4": {unix.AF_INET, unix.SOCK_DGRAM},
-	"udp6": {unix.AF_INET6, unix.SOCK_DGRAM},
+	"tcp4": {syscall.AF_INET, syscall.SOCK_STREAM},
+	"tcp6": {syscall.AF_INET6, syscall.SOCK_STREAM},
+	"udp4": {syscall.AF_INET, syscall.SOCK_DGRAM},
+	"udp6": {syscall.AF_INET6, syscall.SOCK_DGRAM},
 }
+
+// socketFlags are those that package net sets.
+const socketFlags = syscall.SOCK_NONBLOCK | syscall.SOCK_CLOEXEC
 
 const (
 	// setupTime lets the network plugins of all nodes learn the address of a new pod.
@@ -29,30 +32,28 @@ const (
 
 // Run is the program of the probe pod. addresses are those of the pod, separated by commas.
 func Run(ctx context.Context, path, addresses string) error {
-	if _, err := parseAddresses(addresses); err != nil {
-		return err
-	}
 	if !wake.Sleep(ctx, setupTime) {
 		return nil
 	}
 	defer time.Sleep(withdrawTime)
-	return Serve(ctx, path, addresses, unix.Socket)
+	return Serve(ctx, path, addresses, syscall.Socket)
 }
 
 // Serve passes sockets that it gets from create to the clients of the Unix socket at path, until ctx ends.
 func Serve(ctx context.Context, path, addresses string, create func(family, kind, protocol int) (int, error)) error {
 	_ = os.Remove(path) // left by a container that was killed
-	listener, err := net.ListenUnix("unixpacket", &net.UnixAddr{Name: path})
+	listener, err := listen(path)
 	if err != nil {
-		return err
+		return fmt.Errorf("listening at %s: %w", path, err)
 	}
 	var clients sync.WaitGroup
 	defer clients.Wait()
+	defer os.Remove(path)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
 	for ctx.Err() == nil {
-		conn, err := listener.AcceptUnix()
+		conn, err := accept(listener)
 		if err == nil {
 			clients.Go(func() { respond(ctx, conn, addresses, create) })
 		} else if ctx.Err() == nil {
@@ -62,25 +63,61 @@ func Serve(ctx context.Context, path, addresses string, create func(family, kind
 	return nil
 }
 
+func listen(path string) (*os.File, error) {
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_SEQPACKET|socketFlags, 0)
+	if err != nil {
+		return nil, err
+	}
+	err = syscall.Bind(fd, &syscall.SockaddrUnix{Name: path})
+	if err == nil {
+		err = syscall.Listen(fd, syscall.SOMAXCONN)
+	}
+	if err != nil {
+		_ = syscall.Close(fd)
+		return nil, err
+	}
+	return os.NewFile(uintptr(fd), path), nil
+}
+
+// accept waits until a client connects or the listener is closed.
+func accept(listener *os.File) (*os.File, error) {
+	raw, err := listener.SyscallConn()
+	if err != nil {
+		return nil, err
+	}
+	var conn int
+	waitErr := raw.Read(func(fd uintptr) (isDone bool) {
+		conn, _, err = syscall.Accept4(int(fd), socketFlags)
+		return !errors.Is(err, syscall.EAGAIN)
+	})
+	if err := cmp.Or(waitErr, err); err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(conn), "agent"), nil
+}
+
 // respond only closes the connection if anything fails, which the agent notices.
-func respond(ctx context.Context, conn *net.UnixConn, addresses string, create func(family, kind, protocol int) (int, error)) {
+func respond(ctx context.Context, conn *os.File, addresses string, create func(family, kind, protocol int) (int, error)) {
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
-	request := readMessage(conn)
-	if request == askAddresses {
-		_, _ = conn.Write([]byte(addresses))
-		readMessage(conn)
+	request := ReadMessage(conn)
+	if request == AskAddresses {
+		_, _ = conn.WriteString(addresses)
+		ReadMessage(conn)
 		return
 	}
 	socket, isKnown := socketKinds[request]
 	if !isKnown {
 		return
 	}
-	fd, err := create(socket.family, socket.kind|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	created, err := create(socket.family, socket.kind|socketFlags, 0)
 	if err != nil {
 		return
 	}
-	defer unix.Close(fd)
-	_, _, _ = conn.WriteMsgUnix([]byte(request), unix.UnixRights(fd), nil)
+	defer syscall.Close(created)
+	if raw, err := conn.SyscallConn(); err == nil {
+		// The first message of a connection never has to wait.
+		_ = raw.Control(func(fd uintptr) { _ = syscall.Sendmsg(int(fd), []byte(request), syscall.UnixRights(created), nil, 0) })
+	}
 }
