@@ -57,6 +57,8 @@ func TestStepsFitTheNode(t *testing.T) {
 	server.Address = "10.0.0.9"
 	moved := node("k3s", false)
 	moved.DataDir = "/data/k3s"
+	movedLogs := node("kubeadm", true)
+	movedLogs.PodLogs = "/pod logs"
 	for _, tc := range []struct {
 		name  string
 		cause Cause
@@ -65,6 +67,15 @@ func TestStepsFitTheNode(t *testing.T) {
 		{"another data directory", Cause{Fault: fault.CRIKind, Form: fault.Hangs, Node: moved}, [][2]string{
 			{"On n1: Restart the container runtime. Pods keep running.", "systemctl --no-block restart k3s-agent"},
 			{"On n1: If the container runtime hangs again, read its log.", "tail -n 30 /data/k3s/agent/containerd/containerd.log"},
+		}},
+		{"another directory for the logs of pods", Cause{Fault: fault.SchedulerKind, Form: fault.NotRunning, Node: movedLogs}, [][2]string{
+			{"On n1: Start kube-scheduler.", "crictl ps -q --name '^kube-scheduler$' | xargs -r crictl stop; systemctl restart kubelet"},
+			{
+				"On n1: If kube-scheduler stays down, read its log, repair the error, and start it again.",
+				"ls -t '/pod logs'/kube-system_kube-*/kube-scheduler/*.log | head -1 | xargs -r tail -n 30",
+			},
+			{"On n1: If kube-scheduler has no log, see whether its manifest exists.", "ls -l /etc/kubernetes/manifests"},
+			{"On n1: If the manifest is missing, get the cluster's settings as the runbook says, and write it again.", "kubeadm init phase control-plane scheduler --config=FILE"},
 		}},
 		{"a worker of k3s", Cause{Fault: fault.KubeletKind, Form: fault.NotRunning, Node: node("k3s", false)}, [][2]string{
 			{"On n1: Start the kubelet. Pods keep running.", "systemctl --no-block restart k3s-agent"},

@@ -209,7 +209,7 @@ func TestValuesFromNodesAreQuoted(t *testing.T) {
 	for _, c := range examples() {
 		c.Subject, c.Peer = odd+":1", odd
 		c.Node.Name, c.Node.KubernetesName, c.Node.Address = odd, odd, odd
-		c.Node.Runtime, c.Node.DataDir, c.Node.Etcdctl = odd, odd, "etcdctl --key="+odd
+		c.Node.Runtime, c.Node.DataDir, c.Node.PodLogs, c.Node.Etcdctl = odd, odd, odd, "etcdctl --key="+odd
 		c.Node.Server = true
 		c.Names = fault.Names{fault.EtcdctlBlank: c.Node.Etcdctl, fault.UnitBlank: odd}
 		for _, blank := range []fault.Blank{fault.ConfigurationBlank, fault.ImageBlank, fault.NameBlank, fault.NamespaceBlank, fault.VolumeBlank, fault.MountPointBlank, fault.WorkloadBlank, fault.WebhookBlank, fault.MemberBlank} {

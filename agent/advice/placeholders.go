@@ -94,6 +94,7 @@ func (c *Cause) values(node *Node) map[string]string {
 		"{namespace}": namespace,
 		"{name}":      name,
 		"{data}":      installation.DataDir,
+		"{pod logs}":  cmp.Or(node.PodLogs, distro.PodLogs),
 		"{service}":   installation.Role.Service,
 		"{runtime}":   installation.Runtime,
 		"{etcd unit}": installation.EtcdUnit(),

@@ -134,7 +134,7 @@ func commandsOf(d *distro.Distro) string {
 	}
 	b.WriteString("\nOther distributions: " + linkInstallations(d))
 	values := strings.NewReplacer(
-		"{data}", d.UsualDataDir(), "{service}", d.Server.Service, "{runtime}", distro.DefaultRuntime, "{node}", "NODE", "{address}", "ADDRESS")
+		"{data}", d.UsualDataDir(), "{pod logs}", distro.PodLogs, "{service}", d.Server.Service, "{runtime}", distro.DefaultRuntime, "{node}", "NODE", "{address}", "ADDRESS")
 	return values.Replace(b.String())
 }
 

@@ -9,6 +9,7 @@ type Installation struct {
 	Runtime   string `json:"runtime,omitempty"`   // service of the container runtime
 	Pod       bool   `json:"pod,omitempty"`       // the agent runs in a pod
 	DataDir   string `json:"data_dir,omitempty"`  // the data directory of k3s, RKE2 or k0s, if it is not the usual one
+	PodLogs   string `json:"pod_logs,omitempty"`  // the kubelet's podLogsDir, if it is not the usual one
 
 	Etcdctl     string `json:"etcdctl,omitempty"`      // the command etcdctl, with the flags for the member of this node
 	EtcdService bool   `json:"etcd_service,omitempty"` // etcd is a service of the host, as Kubespray installs it
@@ -31,7 +32,7 @@ func (i Installation) Distro() Node {
 }
 
 // InstallationLabels are the names of the labels in which an Installation is sent to other nodes.
-var InstallationLabels = []string{"installer", "role", "runtime", "agent", "etcd", "etcdctl", "data_dir"}
+var InstallationLabels = []string{"installer", "role", "runtime", "agent", "etcd", "etcdctl", "data_dir", "pod_logs"}
 
 // LabelValues returns the values of InstallationLabels.
 func (i Installation) LabelValues() []string {
@@ -49,6 +50,7 @@ func (i Installation) LabelValues() []string {
 		either(i.EtcdService, "service", ""),
 		i.Etcdctl,
 		i.DataDir,
+		i.PodLogs,
 	}
 }
 
@@ -62,5 +64,6 @@ func ParseInstallation(value func(label string) string) Installation {
 		EtcdService: value("etcd") == "service",
 		Etcdctl:     value("etcdctl"),
 		DataDir:     value("data_dir"),
+		PodLogs:     value("pod_logs"),
 	}
 }

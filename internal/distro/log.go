@@ -27,11 +27,6 @@ type Container struct {
 	Namespace string
 }
 
-// Pattern matches the files of the log. The newest is that of the last start.
-func (c Container) Pattern() string {
-	return PodLogs + "/" + c.Pods() + "/" + string(c.Program) + "/*.log"
-}
-
 // Pods matches the directories of its pods in PodLogs.
 func (c Container) Pods() string {
 	if c.Namespace != "" {
@@ -81,6 +76,7 @@ func (j Journal) tail(lines int) string {
 
 func (f File) tail(lines int) string { return fmt.Sprintf("tail -n %d %s", lines, f.Path) }
 
+// tail reads the newest file, which is that of the last start.
 func (c Container) tail(int) string {
-	return fmt.Sprintf("ls -t %s | head -1 | xargs -r tail -n %d", c.Pattern(), longLines)
+	return fmt.Sprintf("ls -t {pod logs}/%s/%s/*.log | head -1 | xargs -r tail -n %d", c.Pods(), c.Program, longLines)
 }

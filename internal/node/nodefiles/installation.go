@@ -23,6 +23,9 @@ func (f Files) Installation() distro.Installation {
 			break
 		}
 	}
+	if logs := f.PodLogs(); logs != distro.PodLogs {
+		i.PodLogs = logs
+	}
 	i.EtcdService = i.Installer == "" // without Kubernetes, whatever runs etcd is a service of the host
 	if !isRoleKnown && f.runsControlPlane() {
 		i.Server = true
