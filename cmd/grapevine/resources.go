@@ -3,7 +3,6 @@
 package main
 
 import (
-	"debug/elf"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/internal/base/beat"
+	"github.com/grapevine-mesh/grapevine/internal/base/resident"
 )
 
 // heapShare is how much of the memory limit of its cgroup the agent uses for Go's heap and stacks. The
@@ -34,7 +34,7 @@ func saveResources() {
 	}
 	time.AfterFunc(time.Minute, func() { // much is needed only at the start
 		debug.FreeOSMemory()
-		_ = releaseProgram() // if it fails, the kernel does the same when memory is short
+		_ = resident.ReleaseProgram() // if it fails, the kernel does the same when memory is short
 	})
 }
 
@@ -63,31 +63,6 @@ const (
 
 func gcPercent(liveBytes uint64) int {
 	return max(minGCPercent, int(100*minGarbage/max(liveBytes, minGarbage)))
-}
-
-// releaseProgram unmaps the code and constants of this program: much of them is needed only
-// at the start. The rest is mapped again from the page cache when it is used. Only segments
-// that are never written to may be dropped, so not those that the dynamic linker changes and
-// then protects.
-func releaseProgram() error {
-	program, err := elf.Open("/proc/self/exe")
-	if err != nil {
-		return err
-	}
-	defer program.Close()
-	if program.Type != elf.ET_EXEC {
-		return nil // its addresses are not those in memory
-	}
-	for _, s := range program.Progs {
-		if s.Type != elf.PT_LOAD || s.Flags&elf.PF_W != 0 {
-			continue
-		}
-		_, _, errno := unix.Syscall(unix.SYS_MADVISE, uintptr(s.Vaddr), uintptr(s.Filesz), unix.MADV_DONTNEED)
-		if errno != 0 {
-			return errno
-		}
-	}
-	return nil
 }
 
 // timerSlack is by how much the kernel may delay the timers of this program, in nanoseconds,

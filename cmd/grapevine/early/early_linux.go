@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/resident"
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod/podserver"
 )
 
@@ -51,6 +52,7 @@ func parse(args []string) (socket, addresses string, isProbePod bool) {
 func run(socket, addresses string) (exitCode int) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	_ = resident.ReleaseProgram() // if it fails, the kernel does the same when memory is short
 	if err := podserver.Run(ctx, socket, addresses); err != nil {
 		fmt.Fprintln(os.Stderr, "grapevine:", err)
 		return badInput

@@ -19,27 +19,44 @@ import (
 // Port is that of the echo responder in each probe pod.
 const Port = 7998
 
+// requestTimeout is short, because the wait for a socket counts against the timeout of a probe.
+const requestTimeout = time.Second
+
+// maxIdle is how many connections are kept for further requests. A new one costs more than the request itself.
+const maxIdle = 8
+
 // Pod is the agent's connection to the probe pod of its node.
 type Pod struct {
 	Addrs []netip.Addr // at most one of each family
 
 	path     string
 	session  *net.UnixConn
+	idle     chan *net.UnixConn // connections that have delivered a socket
 	isClosed atomic.Bool
 }
 
 // Connect connects to the pod that serves the Unix socket at path.
 func Connect(path string) (*Pod, error) {
-	session, err := request(path, podserver.AskAddresses)
+	session, err := dial(path)
 	if err != nil {
 		return nil, err
+	}
+	if err := request(session, podserver.AskAddresses); err != nil {
+		return nil, errors.Join(err, session.Close())
 	}
 	addrs, err := ParseAddresses(podserver.ReadMessage(session))
 	if err != nil {
 		return nil, errors.Join(err, session.Close())
 	}
 	_ = session.SetDeadline(time.Time{})
-	return &Pod{Addrs: addrs, path: path, session: session}, nil
+	return &Pod{Addrs: addrs, path: path, session: session, idle: make(chan *net.UnixConn, maxIdle)}, nil
+}
+
+// request also limits the wait for the response.
+func request(conn *net.UnixConn, message string) error {
+	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
+	_, err := conn.Write([]byte(message))
+	return err
 }
 
 // ParseAddresses reads the addresses of a pod, which are separated by commas.
@@ -63,6 +80,30 @@ func (p *Pod) Works() bool { return p != nil && !p.isClosed.Load() }
 func (p *Pod) Close() {
 	p.isClosed.Store(true)
 	_ = p.session.Close()
+	for conn := p.takeIdle(); conn != nil; conn = p.takeIdle() {
+		_ = conn.Close()
+	}
+}
+
+// takeIdle returns nil if no connection is idle.
+func (p *Pod) takeIdle() *net.UnixConn {
+	select {
+	case conn := <-p.idle:
+		return conn
+	default:
+		return nil
+	}
+}
+
+func (p *Pod) keepIdle(conn *net.UnixConn) {
+	select {
+	case p.idle <- conn:
+	default:
+		_ = conn.Close()
+	}
+	if p.isClosed.Load() {
+		p.Close()
+	}
 }
 
 // Wait returns when ctx ends or the pod no longer works.

@@ -5,18 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/grapevine-mesh/grapevine/internal/network/probepod/podserver"
 )
-
-// requestTimeout is short, because the wait for a socket counts against the timeout of a probe.
-const requestTimeout = time.Second
 
 // Control replaces a new socket by one in the network of the pod. It is for net.Dialer and net.ListenConfig.
 func (p *Pod) Control(network, _ string, c syscall.RawConn) error {
@@ -34,11 +31,34 @@ func (p *Pod) Control(network, _ string, c syscall.RawConn) error {
 }
 
 func (p *Pod) receiveSocket(network string) (int, error) {
-	conn, err := request(p.path, network)
+	if conn := p.takeIdle(); conn != nil {
+		socket, err := p.receiveThrough(conn, network)
+		if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+			return socket, err
+		}
+		// A pod of version 0.3.0 has closed the connection.
+	}
+	conn, err := dial(p.path)
 	if err != nil {
 		return 0, err
 	}
-	defer conn.Close()
+	return p.receiveThrough(conn, network)
+}
+
+// receiveThrough keeps conn for further requests, or closes it.
+func (p *Pod) receiveThrough(conn *net.UnixConn, network string) (int, error) {
+	socket, err := askForSocket(conn, network)
+	if err != nil {
+		return 0, errors.Join(err, conn.Close())
+	}
+	p.keepIdle(conn)
+	return socket, nil
+}
+
+func askForSocket(conn *net.UnixConn, network string) (int, error) {
+	if err := request(conn, network); err != nil {
+		return 0, err
+	}
 	control := make([]byte, unix.CmsgLen(4)) // the kernel closes descriptors beyond the first
 	_, length, _, _, err := conn.ReadMsgUnix(make([]byte, podserver.MaxMessage), control)
 	if err != nil {
@@ -53,21 +73,13 @@ func (p *Pod) receiveSocket(network string) (int, error) {
 	return 0, errors.New("the response has no socket")
 }
 
-// request connects through a descriptor, because the path of a volume is too long for the address of a socket, and
+// dial connects through a descriptor, because the path of a volume is too long for the address of a socket, and
 // because a link that the pod has put there must not lead to a socket of the node.
-func request(path, message string) (*net.UnixConn, error) {
+func dial(path string) (*net.UnixConn, error) {
 	file, err := unix.Open(path, unix.O_PATH|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("opening %s: %w", path, err)
 	}
 	defer unix.Close(file)
-	conn, err := net.DialUnix("unixpacket", nil, &net.UnixAddr{Name: "/proc/self/fd/" + strconv.Itoa(file)})
-	if err != nil {
-		return nil, err
-	}
-	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
-	if _, err := conn.Write([]byte(message)); err != nil {
-		return nil, errors.Join(err, conn.Close())
-	}
-	return conn, nil
+	return net.DialUnix("unixpacket", nil, &net.UnixAddr{Name: "/proc/self/fd/" + strconv.Itoa(file)})
 }

@@ -11,4 +11,4 @@ import (
 // Control fails: only nodes have a probe pod.
 func (*Pod) Control(string, string, syscall.RawConn) error { return errors.ErrUnsupported }
 
-func request(string, string) (*net.UnixConn, error) { return nil, errors.ErrUnsupported }
+func dial(string) (*net.UnixConn, error) { return nil, errors.ErrUnsupported }

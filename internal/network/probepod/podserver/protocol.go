@@ -8,7 +8,8 @@ import "io"
 const DefaultSocket = "/probe/socket"
 
 // AskAddresses is the request for the addresses of the pod, after which the connection stays open until the pod or the
-// agent ends. The other requests are the names of networks, such as tcp4. A connection carries one request.
+// agent ends. The other requests are the names of networks, such as tcp4. They may follow each other on one connection,
+// but a pod of version 0.3.0 closes it after the first.
 const AskAddresses = "addresses"
 
 // MaxMessage is the size limit of requests and responses, in bytes.

@@ -39,8 +39,11 @@ func Run(ctx context.Context, path, addresses string) error {
 	return Serve(ctx, path, addresses, syscall.Socket)
 }
 
+// Creator is a function like syscall.Socket.
+type Creator func(family, kind, protocol int) (int, error)
+
 // Serve passes sockets that it gets from create to the clients of the Unix socket at path, until ctx ends.
-func Serve(ctx context.Context, path, addresses string, create func(family, kind, protocol int) (int, error)) error {
+func Serve(ctx context.Context, path, addresses string, create Creator) error {
 	_ = os.Remove(path) // left by a container that was killed
 	listener, err := listen(path)
 	if err != nil {
@@ -97,7 +100,7 @@ func accept(listener *os.File) (*os.File, error) {
 }
 
 // respond only closes the connection if anything fails, which the agent notices.
-func respond(ctx context.Context, conn *os.File, addresses string, create func(family, kind, protocol int) (int, error)) {
+func respond(ctx context.Context, conn *os.File, addresses string, create Creator) {
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
@@ -107,17 +110,23 @@ func respond(ctx context.Context, conn *os.File, addresses string, create func(f
 		ReadMessage(conn)
 		return
 	}
-	socket, isKnown := socketKinds[request]
-	if !isKnown {
-		return
+	for passSocket(conn, request, create) {
+		request = ReadMessage(conn)
+	}
+}
+
+func passSocket(conn *os.File, network string, create Creator) (ok bool) {
+	socket, isKnown := socketKinds[network]
+	raw, err := conn.SyscallConn()
+	if !isKnown || err != nil {
+		return false
 	}
 	created, err := create(socket.family, socket.kind|socketFlags, 0)
 	if err != nil {
-		return
+		return false
 	}
 	defer syscall.Close(created)
-	if raw, err := conn.SyscallConn(); err == nil {
-		// The first message of a connection never has to wait.
-		_ = raw.Control(func(fd uintptr) { _ = syscall.Sendmsg(int(fd), []byte(request), syscall.UnixRights(created), nil, 0) })
-	}
+	// The agent has read the previous response, so there is room for this one.
+	controlErr := raw.Control(func(fd uintptr) { err = syscall.Sendmsg(int(fd), []byte(network), syscall.UnixRights(created), nil, 0) })
+	return controlErr == nil && err == nil
 }
