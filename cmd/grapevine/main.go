@@ -48,7 +48,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 && args[0] == oldCompletion {
 		return completeForOldScript(ctx, args[1:], stdout)
 	}
-	root := newRootCommand()
+	root := rootCommandFor(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	args, err := translateOldArgs(root, args)

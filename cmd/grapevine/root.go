@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/common/version"
@@ -19,8 +20,39 @@ const (
 // nodeCommandNames are the commands that need a Linux node.
 var nodeCommandNames = []string{"agent", "check", "image", "canary", "smoke-pod", "probe-pod", "keygen-pod"}
 
+// rootCommandFor returns the command line for args. An agent gets it without the commands of the client, because cobra
+// would keep their flags in memory as long as the agent runs.
+func rootCommandFor(args []string) *cobra.Command {
+	isAgent := len(args) > 0 && args[0] == "agent"
+	if isAgent && !slices.Contains(args, "--help-man") {
+		return rootCommandWith(nodeCommands())
+	}
+	return newRootCommand()
+}
+
 // newRootCommand returns the command line, with all subcommands.
 func newRootCommand() *cobra.Command {
+	return rootCommandWith(append([]*cobra.Command{
+		statusCommand(),
+		openCommand(),
+		whyCommand(),
+		canStopCommand(),
+		historyCommand(),
+		reportCommand(),
+		changesCommand(),
+		differencesCommand(),
+		runbookCommand(),
+		membersCommand(),
+		silenceCommand(),
+		forgetCommand(),
+		testMessageCommand(),
+		keygenCommand(),
+		smokeCommand(),
+		versionCommand(),
+	}, nodeCommands()...))
+}
+
+func rootCommandWith(commands []*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use: "grapevine",
 		Long: `Checks what keeps a Kubernetes cluster alive, on every node, and answers for
@@ -44,25 +76,7 @@ the whole cluster on any of them.
 	)
 	root.SetHelpCommand(helpCommand())
 	root.SetCompletionCommandGroupID(groupSetup)
-	root.AddCommand(
-		statusCommand(),
-		openCommand(),
-		whyCommand(),
-		canStopCommand(),
-		historyCommand(),
-		reportCommand(),
-		changesCommand(),
-		differencesCommand(),
-		runbookCommand(),
-		membersCommand(),
-		silenceCommand(),
-		forgetCommand(),
-		testMessageCommand(),
-		keygenCommand(),
-		smokeCommand(),
-		versionCommand(),
-	)
-	root.AddCommand(nodeCommands()...)
+	root.AddCommand(commands...)
 
 	root.PersistentFlags().BoolP("help", "h", false, "Show this help.")
 	root.PersistentFlags().Bool("version", false, "Print the version.")

@@ -106,6 +106,15 @@ func TestPackagesInUse(t *testing.T) {
 	}
 }
 
+// The agent would pay for the tables of these packages, which only the client could use.
+func TestClientAddsNoAPIGroups(t *testing.T) {
+	for _, p := range list(t, "-deps", module+"cmd/grapevine") {
+		if slices.Contains([]string{"k8s.io/api/apps/v1", "k8s.io/api/storage/v1"}, p.ImportPath) {
+			t.Errorf("the program imports %s: add the fields to agent/why/objects.go instead", p.ImportPath)
+		}
+	}
+}
+
 // make deploy may run on other systems than Linux, so none of its packages makes system calls of its own.
 func TestDeployNeedsNoLinux(t *testing.T) {
 	for _, p := range list(t, "-deps", module+"cmd/deploy") {
