@@ -39,7 +39,7 @@ func agentCommand() *cobra.Command {
 		}),
 	}
 	cmd.Flags().DurationVar(&o.duration, "duration", 3*time.Minute, "How long to measure.")
-	cmd.Flags().DurationVar(&o.warmUp, "warm-up", 75*time.Second, "How long the programs run before that.")
+	cmd.Flags().DurationVar(&o.warmUp, "warm-up", 2*time.Minute, "How long the programs run before that.")
 	cmd.Flags().DurationVar(&o.interval, "interval", 15*time.Second, "How often the programs are scraped.")
 	cmd.Flags().BoolVar(&o.interactive, "interactive", false, "Keep the cluster, and install and measure bin/grapevine again after each Enter.")
 	return cmd
