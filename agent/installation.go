@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
 	"github.com/grapevine-mesh/grapevine/internal/distro"
@@ -34,7 +35,7 @@ func (a *Agent) shareInstallation(ctx context.Context) {
 		if err == nil {
 			a.installation.Store(&found.facts)
 		}
-		if !wake.Sleep(ctx, installationInterval) {
+		if !wake.Wait(ctx, beat.After(installationInterval)) {
 			return
 		}
 	}

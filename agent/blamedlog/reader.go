@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/grapevine-mesh/grapevine/internal/addon"
+	"github.com/grapevine-mesh/grapevine/internal/base/beat"
 	"github.com/grapevine-mesh/grapevine/internal/base/blocking"
 	"github.com/grapevine-mesh/grapevine/internal/base/hostaddr"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
@@ -72,7 +73,7 @@ func (r *Reader) Facts() health.Facts {
 
 // Run reads logs until ctx ends.
 func (r *Reader) Run(ctx context.Context) {
-	for wake.Sleep(ctx, interval) {
+	for wake.Wait(ctx, beat.After(interval)) {
 		r.Update(ctx)
 	}
 }

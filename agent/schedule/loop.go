@@ -65,7 +65,7 @@ func (l *loop) run(ctx context.Context) {
 		respondsAgain := l.missed != nil && l.missed.IsOver()
 		if l.runCheck == nil || respondsAgain {
 			if err := l.startCheck(ctx); err != nil {
-				due = l.began.Add(l.handleStartError(ctx, err))
+				due = l.dueAfter(l.handleStartError(ctx, err))
 				continue
 			}
 		}
@@ -135,9 +135,12 @@ func (l *loop) nextDue(isEarly, isFirst bool) time.Time {
 	case isFirst: // so that nodes that were started together do not run their checks together
 		delay = interval/2 + l.schedule.randomPart(interval/2)
 	}
-	delay = min(delay, l.schedule.retryDelay(l.record, interval))
-	// Checks of one node start together, on whole seconds since the schedule began: each time that the
-	// processor wakes up costs as much as many checks.
+	return l.dueAfter(min(delay, l.schedule.retryDelay(l.record, interval)))
+}
+
+// dueAfter returns when a delay since the last run ends. Checks of one node start together, on whole seconds since the
+// schedule began: each time that the processor wakes up costs as much as many checks.
+func (l *loop) dueAfter(delay time.Duration) time.Time {
 	began := l.schedule.began
 	due := began.Add(l.began.Add(delay).Sub(began).Truncate(time.Second))
 	if now := time.Now(); due.Before(now) {

@@ -64,3 +64,22 @@ func TestChecksThatRunAndThatAreOff(t *testing.T) {
 		}
 	})
 }
+
+// Each change makes the agent send a frame to all nodes, so it is none that a subject is still absent.
+func TestStillAbsent(t *testing.T) {
+	withSchedule(t, Config{}, func(t *testing.T, s *Schedule) {
+		etcd := &fakeCheck{startErr: check.ErrAbsent, run: reportStatuses(health.OK)}
+		s.SetJobs([]Job{newJob(t, "etcd", etcd)})
+		advance(2 * time.Second)
+		<-s.Changed()
+		advance(3 * absentRetryInterval)
+		if len(s.Changed()) > 0 {
+			t.Error("Changed receives although the subject is still absent")
+		}
+		etcd.repair()
+		advance(absentRetryInterval)
+		if len(s.Changed()) == 0 {
+			t.Error("Changed does not receive when the subject appears")
+		}
+	})
+}
