@@ -60,7 +60,7 @@ func (m *Membership) seekNodes(ctx context.Context, remembered []string) {
 	s.sources = append(s.sources, remembered)
 	for {
 		others := len(m.aliveAddresses()) - 1
-		err := s.joinNext(ctx)
+		err := s.joinNext(ctx, others)
 		pause := alonePause
 		if others > 0 {
 			pause = basePause + time.Duration(others)*memberPause
@@ -139,12 +139,18 @@ func (s *seeker) correctAddress() bool {
 }
 
 // joinNext joins one node, if there is an address to try.
-func (s *seeker) joinNext(ctx context.Context) error {
+func (s *seeker) joinNext(ctx context.Context, others int) error {
 	address, err := s.nextAddress(ctx)
 	if address == "" {
 		return err
 	}
-	err = s.Join(address)
+	if others == 0 {
+		err = s.Join(address)
+	} else {
+		// The address of a Service is never that of a member, so it is tried for as long as the agent runs.
+		// Serf would announce each of these joins to all members.
+		_, err = s.serf.Memberlist().Join([]string{address})
+	}
 	fmt.Fprintf(s.cfg.Log, "[DEBUG] join %s: %v\n", address, err)
 	return err
 }
