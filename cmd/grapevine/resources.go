@@ -58,11 +58,11 @@ const (
 	minGCPercent = 35
 	// minGarbage is how many bytes a small heap grows between collections. With minGCPercent, they
 	// would take a seventh of the processor time.
-	minGarbage = 4_500_000
+	minGarbage = 8_000_000
 )
 
 func gcPercent(liveBytes uint64) int {
-	return max(minGCPercent, int(100*minGarbage/max(liveBytes, minGarbage)))
+	return max(minGCPercent, int(100*minGarbage/max(liveBytes, minGarbage/2)))
 }
 
 // timerSlack is by how much the kernel may delay the timers of this program, in nanoseconds,
