@@ -123,7 +123,18 @@ func (f Files) ResolvedPath(path string) string {
 func (f Files) Stat(path string) (fs.FileInfo, error) { return Use(f, path, os.Stat) }
 
 // ReadDir is like os.ReadDir. The method Info of the entries may hang: use Stat.
-func (f Files) ReadDir(path string) ([]fs.DirEntry, error) { return Use(f, path, os.ReadDir) }
+func (f Files) ReadDir(path string) ([]fs.DirEntry, error) {
+	entries, err := cachedEntries.get(f, path)
+	return slices.Clone(entries), err
+}
+
+// dirEntryCost is about how many bytes an entry of a directory has with its name.
+const dirEntryCost = 160
+
+var cachedEntries = readCache[[]fs.DirEntry]{
+	read: func(local, _ string) ([]fs.DirEntry, error) { return os.ReadDir(local) },
+	size: func(entries []fs.DirEntry) int { return len(entries) * dirEntryCost },
+}
 
 // Glob returns the files that match the patterns. Only the last element of a pattern may have
 // wildcards.
@@ -168,18 +179,23 @@ func (f Files) hasEntry(path string) bool {
 	return err == nil
 }
 
-// listNames returns the sorted names in a directory, and none if it cannot be read.
+// listNames returns the sorted names in a directory, and none if it cannot be read. The caller must not change them.
 func (f Files) listNames(path string) []string {
-	names, _ := Use(f, path, func(local string) ([]string, error) {
-		directory, err := os.OpenFile(local, os.O_RDONLY|onlyDirectory, 0)
-		if err != nil {
-			return nil, err
-		}
-		defer directory.Close()
-		return directory.Readdirnames(-1)
-	})
-	slices.Sort(names)
+	names, _ := cachedNames.get(f, path)
 	return names
+}
+
+var cachedNames = readCache[[]string]{read: readNames, size: func(names []string) int { return len(names) * nodeCost }}
+
+func readNames(local, _ string) ([]string, error) {
+	directory, err := os.OpenFile(local, os.O_RDONLY|onlyDirectory, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer directory.Close()
+	names, err := directory.Readdirnames(-1)
+	slices.Sort(names)
+	return names, err
 }
 
 // existing has the local paths at which exists has last found a file.
@@ -219,28 +235,41 @@ func (f Files) Read(path string) ([]byte, error) {
 	return plaintext.Decode(content), err
 }
 
+// readSettings is like Read for the files that many checks need. They stay in memory, so it is not for keys. The
+// caller must not change the content.
+func (f Files) readSettings(path string) ([]byte, error) { return cachedSettings.get(f, path) }
+
+var cachedSettings = readCache[[]byte]{read: readText, size: func(content []byte) int { return cap(content) }}
+
+func readText(local, path string) ([]byte, error) {
+	content, err := readRegular(local, path)
+	return plaintext.Decode(content), err
+}
+
 // ReadUnchanged returns the content of a regular file that has at most maxFileSize bytes. It does not hang
 // on a FIFO.
 func (f Files) ReadUnchanged(path string) ([]byte, error) {
-	return Use(f, path, func(local string) ([]byte, error) {
-		file, info, err := openRegular(local, path)
-		if err != nil {
-			return nil, err
-		}
-		defer file.Close()
-		var content bytes.Buffer
-		if info.Size() <= maxFileSize {
-			content.Grow(int(info.Size()) + bytes.MinRead)
-			_, err = content.ReadFrom(io.LimitReader(file, maxFileSize+1))
-		}
-		if err != nil {
-			return nil, err
-		}
-		if max(info.Size(), int64(content.Len())) > maxFileSize {
-			return nil, fmt.Errorf("%s %w", path, ErrTooLarge)
-		}
-		return content.Bytes(), nil
-	})
+	return Use(f, path, func(local string) ([]byte, error) { return readRegular(local, path) })
+}
+
+func readRegular(local, path string) ([]byte, error) {
+	file, info, err := openRegular(local, path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var content bytes.Buffer
+	if info.Size() <= maxFileSize {
+		content.Grow(int(info.Size()) + bytes.MinRead)
+		_, err = content.ReadFrom(io.LimitReader(file, maxFileSize+1))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if max(info.Size(), int64(content.Len())) > maxFileSize {
+		return nil, fmt.Errorf("%s %w", path, ErrTooLarge)
+	}
+	return content.Bytes(), nil
 }
 
 // openRegular does not hang on a FIFO. path is for errors.

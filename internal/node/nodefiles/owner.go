@@ -1,7 +1,6 @@
 package nodefiles
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -58,7 +57,7 @@ func findOwner(process, program string) (found owner, trusted bool) {
 
 // readCgroups returns the cgroups of a process other than the root, each once. With cgroup v1, a dozen hierarchies have the same.
 func readCgroups(process string) []string {
-	content, _ := os.ReadFile(filepath.Join(process, "cgroup")) // it may have ended
+	content, _ := ReadKernelFile(filepath.Join(process, "cgroup")) // it may have ended
 	var cgroups []string
 	for line := range strings.Lines(string(content)) { // "0::/system.slice/etcd.service"
 		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)

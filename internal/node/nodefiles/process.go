@@ -1,6 +1,7 @@
 package nodefiles
 
 import (
+	"bytes"
 	"os"
 	"path"
 	"path/filepath"
@@ -32,8 +33,8 @@ type search struct {
 
 // foundProcess has what does not change while a process runs, and takes long to read.
 type foundProcess struct {
-	directory string // in procfs
-	volumes   Volumes
+	command         // with its volumes
+	identity string // as readIdentity has returned it before the command was read
 }
 
 // sharedSearch lets checks that start together use one search.
@@ -45,7 +46,8 @@ type sharedSearch struct {
 // searches has a *sharedSearch by procfs.
 var searches sync.Map
 
-// runningCommands returns how the processes of a program were started, if findOwner trusts them.
+// runningCommands returns how the processes of a program were started, if findOwner trusts them. Callers share the
+// maps in the commands, and must not change them.
 func (f Files) runningCommands(program string) []command {
 	if f.Proc == "" {
 		return nil
@@ -92,13 +94,39 @@ func (s *search) processesOf(program string) []foundProcess {
 // readCommands returns the commands of the processes that still run.
 func (s *search) readCommands(program string) []command {
 	var commands []command
-	for _, process := range s.processesOf(program) {
-		if c, ok := readCommand(process.directory, program); ok {
-			c.volumes = process.volumes
+	for _, found := range s.processesOf(program) {
+		if c, ok := found.currentCommand(program); ok {
 			commands = append(commands, c)
 		}
 	}
 	return commands
+}
+
+// currentCommand is like readCommand, but reads little of a process that is still the same.
+func (p foundProcess) currentCommand(program string) (command, bool) {
+	if p.identity != "" && readIdentity(p.process) == p.identity {
+		p.directory, _ = os.Readlink(p.process + "/cwd")
+		return p.command, true
+	}
+	c, ok := readCommand(p.process, program)
+	c.volumes = p.volumes
+	return c, ok
+}
+
+// readIdentity returns a text that differs after a process has ended or has executed a program, and for another process
+// with the same ID. It is empty if that cannot be told.
+func readIdentity(process string) string {
+	// The numbers of the fields in proc_pid_stat(5). Those from arg_start to env_end are addresses in its memory.
+	const state, startTime, argumentsStart, environmentEnd = 3, 22, 48, 51
+	stat, _ := ReadKernelFile(process + "/stat") // it may have ended
+	nameEnd := bytes.LastIndexByte(stat, ')') + 1
+	fields := bytes.Fields(stat[nameEnd:])
+	if len(fields) <= environmentEnd-state {
+		return ""
+	}
+	arguments, _ := ReadKernelFile(process + "/cmdline")
+	addresses := bytes.Join(fields[argumentsStart-state:environmentEnd-state+1], []byte(" "))
+	return string(bytes.Join([][]byte{stat[:nameEnd], fields[startTime-state], addresses, arguments}, []byte(" ")))
 }
 
 // searchPrograms looks at all processes for searchedPrograms.
@@ -120,23 +148,25 @@ func (f Files) searchPrograms(last *search) *search {
 			if running != addon.CutByKernel(program) {
 				continue
 			}
+			identity := readIdentity(process)
 			if c, ok := readCommand(process, program); ok {
-				found[program] = append(found[program], f.describeProcess(&c, last.processesOf(program)))
+				c.volumes = f.findVolumes(&c, last.processesOf(program))
+				found[program] = append(found[program], foundProcess{command: c, identity: identity})
 			}
 		}
 	}
 	return &search{processes: found, ended: time.Now()}
 }
 
-// describeProcess returns one of known if an earlier search has found the process.
-func (f Files) describeProcess(c *command, known []foundProcess) foundProcess {
-	if i := slices.IndexFunc(known, func(p foundProcess) bool { return p.directory == c.process }); i >= 0 {
-		return known[i]
+// findVolumes returns those in known if an earlier search has found the process.
+func (f Files) findVolumes(c *command, known []foundProcess) Volumes {
+	if i := slices.IndexFunc(known, func(p foundProcess) bool { return p.process == c.process }); i >= 0 {
+		return known[i].volumes
 	}
 	if c.service != "" && f.seesNodeFiles(c.process) {
-		return foundProcess{directory: c.process}
+		return nil
 	}
-	return foundProcess{directory: c.process, volumes: f.readVolumes(c.process)}
+	return f.readVolumes(c.process)
 }
 
 // seesNodeFiles reports whether a process has the same mounts and root directory as the first process of the node.
@@ -165,7 +195,7 @@ func readCommand(process, program string) (command, bool) {
 	if len(args) == 0 || path.Base(args[0]) != program || isEtcdProxy(args[1:]) {
 		return command{}, false
 	}
-	environment, err := os.ReadFile(filepath.Join(process, "environ"))
+	environment, err := ReadKernelFile(filepath.Join(process, "environ"))
 	if err != nil {
 		return command{}, false // without its environment, which only root may read, its settings are not known
 	}
@@ -182,7 +212,7 @@ func readCommand(process, program string) (command, bool) {
 
 // readStrings returns the strings of a file that ends each with a zero byte.
 func readStrings(file string) []string {
-	content, err := os.ReadFile(file)
+	content, err := ReadKernelFile(file)
 	if err != nil || len(content) == 0 {
 		return nil
 	}

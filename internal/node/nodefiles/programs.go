@@ -30,6 +30,8 @@ func (f Files) Invocations() (all []Invocation, unreadable []string) {
 	}
 	for _, program := range searchedPrograms {
 		for _, c := range f.runningCommands(program) {
+			c.flags = maps.Clone(c.flags)
+			c.variables = maps.Clone(c.variables)
 			delete(c.flags, "bootstrap-kubeconfig") // not used after the node has joined
 			maps.DeleteFunc(c.variables, func(name, _ string) bool { return !strings.HasPrefix(name, "ETCD_") })
 			all = append(all, Invocation{Words: slices.Concat(assignments("--", c.flags), assignments("", c.variables)), Volumes: c.volumes})

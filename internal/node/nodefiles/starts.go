@@ -1,7 +1,6 @@
 package nodefiles
 
 import (
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,7 +45,7 @@ func (f Files) ProcessStarts(names []string) map[string][]time.Time {
 
 // exactBootTime does not use /proc/stat, which has only seconds.
 func (f Files) exactBootTime() (booted time.Time, isKnown bool) {
-	content, _ := os.ReadFile(f.Proc + "/uptime")
+	content, _ := ReadKernelFile(f.Proc + "/uptime")
 	seconds, _, _ := strings.Cut(string(content), " ")
 	uptime, err := time.ParseDuration(seconds + "s")
 	return time.Now().UTC().Add(-uptime), err == nil
