@@ -349,7 +349,7 @@ func TestForms(t *testing.T) {
 		fault.KubeletServer: {Subject: pkix.Name{CommonName: "system:node:n1"}, ExtKeyUsage: server},
 		"":                  {Subject: pkix.Name{CommonName: "kube-apiserver"}, ExtKeyUsage: server},
 	} {
-		if got := (&file{leaf: leaf}).form(); got != want {
+		if got := (&file{parsed: parsed{leaf: leaf}}).form(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -20,12 +20,18 @@ import (
 // file is a file that holds certificates. It does not keep private keys.
 type file struct {
 	path       string
-	configured bool                // by the user, for any program; others are for components of Kubernetes
-	forAdmins  bool                // only people use it, with kubectl
+	configured bool // by the user, for any program; others are for components of Kubernetes
+	forAdmins  bool // only people use it, with kubectl
+	parsed
+}
+
+// parsed is what follows from the content of a file.
+type parsed struct {
 	err        error               // why its certificates cannot be used
 	certs      []*x509.Certificate // of CAs, unless there is a leaf
 	leaf       *x509.Certificate   // the first that is not of a CA
 	format     string              // that Kubernetes and etcd cannot read; empty if they can
+	hasKey     bool
 	wrongKey   bool
 	kubeconfig bool
 }
@@ -34,8 +40,8 @@ type file struct {
 var embedded = lazy.MustCompile(`(?:certificate-authority|client-certificate|client-key)-data"?:\s*"?([A-Za-z0-9+/=]+)`)
 
 // parse reads the certificates of a file in PEM or DER form or of a kubeconfig, and compares the leaf with
-// its key.
-func (f *file) parse(stored []byte, files nodefiles.Files) error {
+// a key in the same file.
+func (f *parsed) parse(stored []byte) error {
 	content := plaintext.Decode(stored)
 	if bytes.Contains(content, []byte("-data")) { // the search takes longer than all else
 		content = f.appendEmbedded(content)
@@ -48,8 +54,9 @@ func (f *file) parse(stored []byte, files nodefiles.Files) error {
 	} else if !f.kubeconfig && plaintext.IsMisread(stored) {
 		f.format = string(plaintext.EncodingOf(stored))
 	}
-	if f.leaf != nil {
-		f.wrongKey = !f.matchesKey(content, files)
+	f.hasKey = bytes.Contains(content, []byte("PRIVATE KEY-----"))
+	if f.leaf != nil && f.hasKey {
+		f.wrongKey = !f.matchesKey(content)
 	}
 	if f.certs == nil && !bytes.Contains(content, []byte("-----BEGIN")) && !bytes.Contains(content, []byte("clusters:")) {
 		return errors.New("it has no certificate in PEM format")
@@ -58,7 +65,7 @@ func (f *file) parse(stored []byte, files nodefiles.Files) error {
 }
 
 // appendEmbedded appends the certificates and keys that are embedded in a kubeconfig.
-func (f *file) appendEmbedded(content []byte) []byte {
+func (f *parsed) appendEmbedded(content []byte) []byte {
 	matches := embedded.FindAllSubmatch(content, -1)
 	content = slices.Clip(content) // it may be what is stored
 	for _, match := range matches {
@@ -70,7 +77,7 @@ func (f *file) appendEmbedded(content []byte) []byte {
 }
 
 // parseDER reads a file in binary form. Any other file has no certificate in this form.
-func (f *file) parseDER(stored []byte) {
+func (f *parsed) parseDER(stored []byte) {
 	certs, err := x509.ParseCertificates(stored)
 	if err != nil {
 		return
@@ -81,7 +88,7 @@ func (f *file) parseDER(stored []byte) {
 	}
 }
 
-func (f *file) parsePEM(content []byte) error {
+func (f *parsed) parsePEM(content []byte) error {
 	for {
 		block, rest := pem.Decode(content)
 		if block == nil {
@@ -99,23 +106,25 @@ func (f *file) parsePEM(content []byte) error {
 	}
 }
 
-func (f *file) addCertificate(cert *x509.Certificate) {
+func (f *parsed) addCertificate(cert *x509.Certificate) {
 	f.certs = append(f.certs, cert)
 	if !cert.IsCA && f.leaf == nil {
 		f.leaf = cert
 	}
 }
 
-// matchesKey reports whether the private key belongs to the leaf. The key is in the same file or
-// next to it. If there is none, nothing is wrong.
-func (f *file) matchesKey(content []byte, files nodefiles.Files) bool {
-	if !bytes.Contains(content, []byte("PRIVATE KEY-----")) {
-		name := strings.TrimSuffix(f.path, path.Ext(f.path))
-		for _, keyFile := range []string{name + ".key", name + "-key.pem"} {
-			key, _ := files.Read(keyFile)
-			content = append(content, key...)
-		}
+// readKeys returns the content of the files next to this one that may have its private key.
+func (f *file) readKeys(files nodefiles.Files) (keys []byte) {
+	name := strings.TrimSuffix(f.path, path.Ext(f.path))
+	for _, keyFile := range []string{name + ".key", name + "-key.pem"} {
+		key, _ := files.Read(keyFile)
+		keys = append(keys, key...)
 	}
+	return keys
+}
+
+// matchesKey reports whether the private key in a text belongs to the leaf. If there is none, nothing is wrong.
+func (f *parsed) matchesKey(content []byte) bool {
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: f.leaf.Raw})
 	_, err := tls.X509KeyPair(certificate, content)
 	return err == nil || !strings.Contains(err.Error(), "does not match")

@@ -43,7 +43,7 @@ func (c *checker) judge(r *check.Report, f *file, all []*file) {
 	if f.wrongKey {
 		subject.Critical("does not match its private key: one of them was replaced alone")
 	}
-	if ca := findReplacedCA(f.leaf, all); ca != "" {
+	if ca := c.findReplacedCA(f.leaf, all); ca != "" {
 		subject.Critical("is not signed by its CA: the one in %s has the same name, but another key", ca)
 	}
 }
@@ -86,7 +86,7 @@ func judgeExpiry(r *check.Report, subject *check.Subject, f *file, cert *x509.Ce
 
 // findReplacedCA returns the file of a CA that has the name of the certificate's issuer, but another
 // key. It returns "" if there is none, or if the CA that signed the certificate is there, too.
-func findReplacedCA(cert *x509.Certificate, files []*file) string {
+func (c *checker) findReplacedCA(cert *x509.Certificate, files []*file) string {
 	replaced := ""
 	for _, f := range files {
 		if f.leaf != nil || f.kubeconfig {
@@ -96,7 +96,7 @@ func findReplacedCA(cert *x509.Certificate, files []*file) string {
 			if string(ca.RawSubject) != string(cert.RawIssuer) {
 				continue
 			}
-			if cert.CheckSignatureFrom(ca) == nil {
+			if c.memos.signatures.get(func() bool { return cert.CheckSignatureFrom(ca) == nil }, cert.Raw, ca.Raw) {
 				return ""
 			}
 			replaced = f.path

@@ -46,6 +46,9 @@ func findReferences(content string) []string {
 	for _, match := range configReference.FindAllStringSubmatch(content, -1) {
 		paths = append(paths, match[1])
 	}
+	for i := range paths {
+		paths[i] = strings.Clone(paths[i]) // they are kept, and the rest of the content may be secret
+	}
 	return slices.DeleteFunc(paths, publicCAs.MatchString)
 }
 
@@ -65,6 +68,7 @@ func withoutEmbedded(content string) string {
 type scanner struct {
 	files  nodefiles.Files
 	ignore []pattern
+	memos  *memos
 
 	queue  []string
 	queued map[string]bool // also those that are no longer in the queue
@@ -77,7 +81,7 @@ type scanner struct {
 // readFiles reads the configuration of all components, and the files to which it leads. Then it
 // reads the configured paths.
 func (c *checker) readFiles(files nodefiles.Files) []*file {
-	s := &scanner{files: files, ignore: c.Ignore, queued: map[string]bool{}, read: map[string]bool{}}
+	s := &scanner{files: files, ignore: c.Ignore, memos: &c.memos, queued: map[string]bool{}, read: map[string]bool{}}
 	s.addComponents()
 	var adminFiles []string
 	for _, layout := range files.Layouts() {
@@ -116,7 +120,7 @@ func (s *scanner) addComponents() {
 
 // addReferences adds the files that are named in the settings of a program with these volumes.
 func (s *scanner) addReferences(settings string, volumes nodefiles.Volumes) {
-	for _, name := range findReferences(settings) {
+	for _, name := range s.memos.references.get(func() []string { return findReferences(settings) }, []byte(settings)) {
 		if onNode := volumes.OnNode(name); !s.queued[onNode] {
 			s.volumes[onNode] = volumes
 			s.add(onNode)
@@ -146,10 +150,10 @@ func (s *scanner) readQueue(configured bool) {
 			continue
 		}
 		if len(s.read) == maxFiles {
-			s.found = append(s.found, &file{path: name, err: errTooMany})
+			s.found = append(s.found, &file{path: name, parsed: parsed{err: errTooMany}})
 			return
 		}
-		f := &file{path: name, configured: configured, err: err}
+		f := &file{path: name, configured: configured, parsed: parsed{err: err}}
 		if err == nil {
 			s.read[resolved] = true
 			f.err = s.readFile(f)
@@ -171,7 +175,15 @@ func (s *scanner) readFile(f *file) error {
 	if !bytes.HasPrefix(content, []byte("-----BEGIN")) { // it has more than certificates
 		s.addReferences(string(plaintext.Decode(content)), s.volumes[f.path])
 	}
-	return f.parse(content, s.files)
+	f.parsed = s.memos.contents.get(func() (p parsed) {
+		p.err = p.parse(content)
+		return p
+	}, content)
+	if f.err == nil && f.leaf != nil && !f.hasKey {
+		keys := f.readKeys(s.files)
+		f.wrongKey = !s.memos.keyMatches.get(func() bool { return f.matchesKey(keys) }, f.leaf.Raw, keys)
+	}
+	return f.err
 }
 
 // shouldBeReadable reports whether the error of a file that is named in another one is a problem.
