@@ -1,7 +1,6 @@
 package inventory
 
 import (
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -56,7 +55,7 @@ func (found items) addValue(subject, value string) {
 }
 
 func readSysctl(files nodefiles.Files, name string) string {
-	value, _ := os.ReadFile(filepath.Join(files.Proc, "sys", strings.ReplaceAll(name, ".", "/"))) // its module may not be loaded
+	value, _ := nodefiles.ReadKernelFile(filepath.Join(files.Proc, "sys", strings.ReplaceAll(name, ".", "/"))) // its module may not be loaded
 	return strings.Join(strings.Fields(string(value)), " ")
 }
 

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/health"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // device is what is remembered of a block device.
@@ -100,6 +100,6 @@ func (c *checker) judgeDevices(r *check.Report, subject *check.Subject, s *fileS
 
 // readAttribute reads a file of a device in /sys. It returns an empty string if there is none.
 func (c *checker) readAttribute(device, file string) string {
-	content, _ := os.ReadFile(filepath.Join(c.env.Files.Sys, "block", device, file))
+	content, _ := nodefiles.ReadKernelFile(filepath.Join(c.env.Files.Sys, "block", device, file))
 	return strings.TrimSpace(string(content))
 }

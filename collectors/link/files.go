@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // device is the state of a network device.
@@ -72,7 +74,7 @@ func (f deviceFiles) exists(file string) bool {
 
 // readNumber returns 0 if the file is missing or the driver does not provide the number.
 func (f deviceFiles) readNumber(file string) float64 {
-	content, _ := os.ReadFile(filepath.Join(string(f), file))
+	content, _ := nodefiles.ReadKernelFile(filepath.Join(string(f), file))
 	n, _ := strconv.ParseInt(strings.TrimSpace(string(content)), 0, 64)
 	return float64(n)
 }
@@ -80,7 +82,7 @@ func (f deviceFiles) readNumber(file string) float64 {
 // readDefaultRoutes returns the devices of the default routes of IPv4 and IPv6.
 func readDefaultRoutes(proc string) []string {
 	var devices []string
-	ipv4, _ := os.ReadFile(filepath.Join(proc, "net/route"))
+	ipv4, _ := nodefiles.ReadKernelFile(filepath.Join(proc, "net/route"))
 	for line := range strings.Lines(string(ipv4)) {
 		// device, destination, gateway, flags, references, use, metric, mask, ...
 		fields := strings.Fields(line)
@@ -88,7 +90,7 @@ func readDefaultRoutes(proc string) []string {
 			devices = append(devices, fields[0])
 		}
 	}
-	ipv6, _ := os.ReadFile(filepath.Join(proc, "net/ipv6_route"))
+	ipv6, _ := nodefiles.ReadKernelFile(filepath.Join(proc, "net/ipv6_route"))
 	for line := range strings.Lines(string(ipv6)) {
 		// destination, its prefix length, source, its prefix length, next hop, metric, references, use, flags, device
 		fields := strings.Fields(line)

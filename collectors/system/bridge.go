@@ -10,6 +10,7 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // podBridges are the Linux bridges to which network plugins connect pods.
@@ -55,7 +56,7 @@ func (c *checker) hasPods(bridge string) bool {
 
 // isOnForBridge reads the switch of one bridge, which counts while that for all bridges is off.
 func (c *checker) isOnForBridge(bridge, tables string) bool {
-	content, _ := os.ReadFile(c.devicePath(bridge, "bridge/nf_call_"+tables))
+	content, _ := nodefiles.ReadKernelFile(c.devicePath(bridge, "bridge/nf_call_"+tables))
 	return bytes.HasPrefix(content, []byte("1"))
 }
 

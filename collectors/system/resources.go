@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"syscall"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/text"
 	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 // minAvailable is the share of available memory at which the node itself is not short of memory.
@@ -97,7 +97,7 @@ func (c *checker) checkThreads(r *check.Report) {
 }
 
 func (c *checker) countThreads() (int, error) {
-	content, err := os.ReadFile(filepath.Join(c.env.Files.Proc, "loadavg"))
+	content, err := nodefiles.ReadKernelFile(filepath.Join(c.env.Files.Proc, "loadavg"))
 	if err != nil {
 		return 0, err
 	}

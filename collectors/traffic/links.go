@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/grapevine-mesh/grapevine/internal/node/nodefiles"
 )
 
 const (
@@ -106,7 +107,7 @@ func (l *links) add(device netlink.Link, prefixes []netip.Prefix, targets []neti
 // isSet reports whether a setting of IPv4 has one of the values, for a device or for all.
 func isSet(proc, device, setting string, values ...string) bool {
 	return slices.ContainsFunc([]string{"all", device}, func(name string) bool {
-		content, _ := os.ReadFile(filepath.Join(proc, "sys/net/ipv4/conf", name, setting))
+		content, _ := nodefiles.ReadKernelFile(filepath.Join(proc, "sys/net/ipv4/conf", name, setting))
 		return slices.Contains(values, strings.TrimSpace(string(content)))
 	})
 }
