@@ -5,8 +5,6 @@ func (r *Regexp) ExpandString(dst []byte, template, src string, match []int) []b
 	return r.get().ExpandString(dst, template, src, match)
 }
 
-func (r *Regexp) Find(b []byte) []byte { return r.get().Find(b) }
-
 func (r *Regexp) FindAllString(s string, n int) []string { return r.get().FindAllString(s, n) }
 
 func (r *Regexp) FindAllStringIndex(s string, n int) [][]int { return r.get().FindAllStringIndex(s, n) }
