@@ -282,13 +282,28 @@ func (w *watch) readHistory() map[string][]history.Event {
 	return events
 }
 
+// isAccountOf reports whether an event is the stored one. Joined with what other nodes have seen of the same problem,
+// it may begin a few seconds earlier, and end as much later.
+func isAccountOf(e, stored history.Event) bool {
+	const otherView = 10 * time.Second
+	for _, d := range []time.Duration{stored.Since.Sub(e.Since), stored.From.Sub(e.From), e.To.Sub(stored.To)} {
+		if d < 0 || d > otherView {
+			return false
+		}
+	}
+	e.Since = stored.Since
+	e.From = stored.From
+	e.To = stored.To
+	return reflect.DeepEqual(e, stored)
+}
+
 // expectHistory fails the test if an agent has forgotten an event that had ended.
 func (w *watch) expectHistory(past map[string][]history.Event) {
 	w.Helper()
 	now := w.readHistory()
 	for node, events := range past {
 		for _, event := range events {
-			isSame := func(e history.Event) bool { return reflect.DeepEqual(e, event) }
+			isSame := func(e history.Event) bool { return isAccountOf(e, event) }
 			if !event.To.IsZero() && !slices.ContainsFunc(now[node], isSame) {
 				w.Errorf("the history of %s lacks %+v, and has %+v", node, event, now[node])
 			}
