@@ -147,9 +147,9 @@ func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []Chan
 			hints = append(hints, newChangeHint(t, node, began))
 		}
 	}
-	// Credentials are renewed in bulk and by routine, so any other change is the more likely reason.
-	isCredential := func(c ChangeHint) bool { return c.Kind == change.Credential }
-	if others := slices.DeleteFunc(slices.Clone(hints), isCredential); len(others) > 0 {
+	// Nodes reboot and credentials are renewed by routine, so any other change is the more likely reason.
+	isRoutine := func(c ChangeHint) bool { return c.Kind == change.Boot || c.Kind == change.Credential }
+	if others := slices.DeleteFunc(slices.Clone(hints), isRoutine); len(others) > 0 {
 		return others
 	}
 	return hints

@@ -243,6 +243,10 @@ func TestHintIsTheDifferenceFromTheLastGoodState(t *testing.T) {
 		"a problem from before the reboot": {
 			func(s *story) { s.fail(etcdStopped).wait(time.Minute).reboot().fail(etcdStopped) }, "",
 		},
+		"an edit soon after a reboot": {
+			func(s *story) { s.reboot().set(etcdPod, "bad").stop("etcd").fail(etcdStopped) },
+			"/etcd.yaml on n1 (good to bad), 2 s before the problem",
+		},
 		"another problem before the reboot": {
 			func(s *story) { s.fail(runtimeErrs).wait(time.Minute).reboot().fail(etcdStopped) },
 			"machine on n1 (1 to 2), 61 s before the problem",
