@@ -98,7 +98,7 @@ func (c *Cluster) testRestart(t *testing.T) {
 
 // neverOn are the checks that have nothing to do here: nobody has configured them, or the machines have no Docker and
 // no kernel log of their own.
-var neverOn = []string{"custom", "docker", "kernel", "notifications", "smoke", "textfile"}
+var neverOn = []string{"custom", "docker", "kernel", "notifications", "smoke", "textfile", "traffic"}
 
 // expectChecks fails the test if other checks are off on the node than neverOn and these.
 func (n *Node) expectChecks(t *testing.T, off ...string) {
