@@ -94,13 +94,15 @@
         --patch='[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--iface=eth1"}]'
   heal:
     cp-1: |
-      kubectl -n kube-flannel rollout undo daemonset kube-flannel-ds
+      if kubectl -n kube-flannel get daemonset kube-flannel-ds --output=yaml | grep -e --iface=eth1; then
+        kubectl -n kube-flannel rollout undo daemonset kube-flannel-ds
+      fi
       kubectl -n kube-flannel rollout status daemonset kube-flannel-ds
   expect:
     cause: ^pods kube-flannel/|^overlay$
     reason: interface matching eth1|Failed to find (any valid )?interface
     errors: reason
-    mayChange: iface
+    changes: [--iface]
     step: {does: [undo, fix], has: rollout undo|iface|error}
 
 - name: unseen-scheduler-manifest-with-a-tab
