@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -35,7 +34,7 @@ func (f *hintFinder) hintsOf(g *Group) (hints Hints) {
 	}
 	f.groups++
 	search := newHintSearch(g)
-	var all []ChangeHint
+	var all []candidate
 	for i := range f.view.Nodes {
 		if n := &f.view.Nodes[i]; search.isFailing(n.Name) || search.isOfCluster() {
 			all = append(all, search.changesOn(n.Name, f.trialsOf(n))...)
@@ -53,6 +52,21 @@ func (f *hintFinder) trialsOf(n *clusterview.Node) []change.Trial {
 		f.trials[n.Name] = change.TrialsOf(n)
 	}
 	return f.trials[n.Name]
+}
+
+// candidate is a change that may become a hint.
+type candidate struct {
+	ChangeHint
+	distance time.Duration // between the moment when it took effect and the problem
+}
+
+// newCandidate counts a change that a scan has only noticed from when it may have been made.
+func newCandidate(t *change.Trial, node string, began time.Time) candidate {
+	effective := t.Earliest
+	if t.AtRestart.Contains(began, change.LateGrace) {
+		effective = t.Restart
+	}
+	return candidate{newChangeHint(t, node, began), began.Sub(effective).Abs()}
 }
 
 // hintSearch finds the hints of one group.
@@ -127,7 +141,7 @@ func (h *hintSearch) isSubject(key change.Key) bool {
 func (h *hintSearch) concerns(key change.Key) bool { return key.Concerns(h.things) || h.isSubject(key) }
 
 // changesOn returns the changes of a node that had not been seen to work when the problem began.
-func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []ChangeHint) {
+func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []candidate) {
 	began, isFailing := h.began[node]
 	if !isFailing {
 		began = h.group.Since
@@ -137,18 +151,18 @@ func (h *hintSearch) changesOn(node string, trials []change.Trial) (hints []Chan
 		isOwn := slices.Contains(h.programs, t.Thing) || h.isSubject(t.Key)
 		isRelated := isOwn || slices.Contains(h.things, t.Thing)
 		reaches := isFailing || t.AffectsCluster()
-		isListed := slices.ContainsFunc(hints, func(c ChangeHint) bool { return c.Key == t.Key })
+		isListed := slices.ContainsFunc(hints, func(c candidate) bool { return c.Key == t.Key })
 		if !isRelated || !reaches || isListed || h.isOlder(node, t) {
 			continue
 		}
 		// A program that exits with an error has been started, and has read its files.
 		exitsWithIt := isOwn && h.exited[node] && t.WaitsForRestartAt(began)
 		if exitsWithIt || h.beganDuring(t, began) {
-			hints = append(hints, newChangeHint(t, node, began))
+			hints = append(hints, newCandidate(t, node, began))
 		}
 	}
 	// Nodes reboot and credentials are renewed by routine, so any other change is the more likely reason.
-	isRoutine := func(c ChangeHint) bool { return c.Kind == change.Boot || c.Kind == change.Credential }
+	isRoutine := func(c candidate) bool { return c.Kind == change.Boot || c.Kind == change.Credential }
 	if others := slices.DeleteFunc(slices.Clone(hints), isRoutine); len(others) > 0 {
 		return others
 	}
@@ -177,8 +191,8 @@ func (h *hintSearch) beganDuring(t *change.Trial, began time.Time) bool {
 }
 
 // bestOf returns the nearest changes. The same one on several nodes is one hint.
-func (h *hintSearch) bestOf(all []ChangeHint) (hints []ChangeHint) {
-	slices.SortStableFunc(all, func(a, b ChangeHint) int { return cmp.Compare(math.Abs(a.SecondsBefore), math.Abs(b.SecondsBefore)) })
+func (h *hintSearch) bestOf(all []candidate) (hints []ChangeHint) {
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.distance, b.distance) })
 	type edit struct {
 		key  change.Key
 		what string
@@ -189,7 +203,7 @@ func (h *hintSearch) bestOf(all []ChangeHint) (hints []ChangeHint) {
 			hints[i].Nodes = append(hints[i].Nodes, c.Nodes...)
 		} else {
 			index[edit{c.Key, c.What}] = len(hints)
-			hints = append(hints, c)
+			hints = append(hints, c.ChangeHint)
 		}
 	}
 	// If the same service or program fails on many nodes, what only some of them have changed around it is not the reason.

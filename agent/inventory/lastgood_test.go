@@ -243,6 +243,13 @@ func TestHintIsTheDifferenceFromTheLastGoodState(t *testing.T) {
 		"a problem from before the reboot": {
 			func(s *story) { s.fail(etcdStopped).wait(time.Minute).reboot().fail(etcdStopped) }, "",
 		},
+		"the change that has taken effect last comes first": {
+			func(s *story) {
+				s.set(runtimeFile, "bad").wait(days).set("machine kernel", "new").wait(5 * time.Second).start("containerd").fail(runtimeErrs)
+			},
+			"/config.toml on n1 (good to bad), 12 days before the problem, in effect since the restart at 09:00 UTC\n" +
+				"kernel on n1 (good to new), 7 s before the problem",
+		},
 		"an edit soon after a reboot": {
 			func(s *story) { s.reboot().set(etcdPod, "bad").stop("etcd").fail(etcdStopped) },
 			"/etcd.yaml on n1 (good to bad), 2 s before the problem",
