@@ -35,10 +35,6 @@ func (r *Regexp) Match(b []byte) bool { return r.get().Match(b) }
 
 func (r *Regexp) MatchString(s string) bool { return r.get().MatchString(s) }
 
-func (r *Regexp) ReplaceAll(src, replacement []byte) []byte {
-	return r.get().ReplaceAll(src, replacement)
-}
-
 func (r *Regexp) ReplaceAllLiteralString(src, replacement string) string {
 	return r.get().ReplaceAllLiteralString(src, replacement)
 }
