@@ -55,7 +55,7 @@ func TestReading(t *testing.T) {
 }
 
 func TestOverTime(t *testing.T) {
-	// Each character is a run: the holder, - for no answer, or ? if nobody has asked. The statuses are OK, warning, critical, unjudged.
+	// Each character is a run: the holder, - for no answer, or ? if no agent has asked. The statuses are OK, warning, critical, unjudged.
 	for _, c := range []struct{ name, runs, want string }{
 		{"a slow failover", "aa--bb", "oooooo"},
 		{"lost, and back", "aa---aa", "oooocco"},

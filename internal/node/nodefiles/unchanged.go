@@ -73,7 +73,7 @@ func (c *readCache[T]) forget(local string) {
 	delete(c.byLocal, local)
 }
 
-// keep empties a cache that is full, and so gets rid of the paths that nobody asks for any more.
+// keep empties a cache that is full, which also removes the paths that are no longer read.
 func (c *readCache[T]) keep(local string, added cachedValue[T]) {
 	if added.cost > maxCacheCost/2 {
 		c.forget(local)
