@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"slices"
+	"time"
 
 	"github.com/grapevine-mesh/grapevine/collectors/check"
 	"github.com/grapevine-mesh/grapevine/internal/base/wake"
@@ -33,11 +34,19 @@ func findsCause(c check.Check, effect *check.Fault) bool {
 	})
 }
 
-// RunSoon has a check run again before its interval has passed, but not before a third of it has.
+// RunSoon has a check run again before its interval has passed, but not before a third of it has, unless it is cheap.
 func (s *Schedule) RunSoon(check string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runSoonLocked([]string{check})
+}
+
+// minRequestInterval returns how old the last run has to be before RunSoon starts the next.
+func (j *Job) minRequestInterval() time.Duration {
+	if j.Cheap {
+		return minRunInterval
+	}
+	return j.Configured.Schedule().Interval / 3
 }
 
 func (s *Schedule) runSoonLocked(checks []string) {

@@ -18,7 +18,7 @@ const (
 	// absentRetryInterval is how often a check is started whose subject is not on this node. A
 	// container runtime or a kubelet may be installed after the agent.
 	absentRetryInterval = 30 * time.Second
-	// minRunInterval limits how often a check runs that asks for it with Env.RunNow.
+	// minRunInterval limits how often a check runs that is cheap, or asks for it with Env.RunNow.
 	minRunInterval = time.Second
 )
 
@@ -167,7 +167,7 @@ func (l *loop) waitUntilDue(ctx context.Context, due time.Time) time.Time {
 				return time.Now()
 			}
 		case <-l.record.runRequested:
-			due = l.bringForward(due, l.job.Configured.Schedule().Interval/3)
+			due = l.bringForward(due, l.job.minRequestInterval())
 		case <-l.runNow:
 			due = l.bringForward(due, minRunInterval)
 		}

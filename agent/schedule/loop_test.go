@@ -93,25 +93,27 @@ func TestRunNow(t *testing.T) {
 
 // The checks that may find the cause of a new problem run at once, and otherwise at their interval.
 func TestCauseFindersRunSoon(t *testing.T) {
-	causeCheck := check.Check{Name: "cause", Faults: []*check.Fault{{Name: "slow"}}}
-	effectCheck := check.Check{Name: "effect", Faults: []*check.Fault{{Name: "late", Uses: []fault.Use{{Fault: "slow", AnyNode: true}}}}}
-	withSchedule(t, Config{Checks: []check.Check{causeCheck, effectCheck}}, func(t *testing.T, s *Schedule) {
-		cause := &fakeCheck{run: reportStatuses(health.OK)}
-		effect := &fakeCheck{run: reportStatuses(health.OK, health.OK, health.Critical)}
-		jobs := []Job{newJob(t, "cause", cause), newJob(t, "effect", effect)}
-		jobs[0].Check = causeCheck
-		jobs[1].Check = effectCheck
-		cause.Interval = time.Minute
-		begin := time.Now()
-		s.SetJobs(jobs)
-		advance(90 * time.Second)
-		s.RunSoon("cause")
-		advance(time.Minute)
-		// The problem begins after 15 s. While it lasts, it does not start the other check again.
-		if got := cause.startsSince(begin); got != "0s 20s 1m20s 1m40s" {
-			t.Errorf("started at %s", got)
-		}
-	})
+	// The problem begins after 15 s. While it lasts, it does not start the other check again.
+	for isCheap, want := range map[bool]string{false: "0s 20s 1m20s 1m40s", true: "0s 15s 1m15s 1m30s 2m30s"} {
+		causeCheck := check.Check{Name: "cause", Cheap: isCheap, Faults: []*check.Fault{{Name: "slow"}}}
+		effectCheck := check.Check{Name: "effect", Faults: []*check.Fault{{Name: "late", Uses: []fault.Use{{Fault: "slow", AnyNode: true}}}}}
+		withSchedule(t, Config{Checks: []check.Check{causeCheck, effectCheck}}, func(t *testing.T, s *Schedule) {
+			cause := &fakeCheck{run: reportStatuses(health.OK)}
+			effect := &fakeCheck{run: reportStatuses(health.OK, health.OK, health.Critical)}
+			jobs := []Job{newJob(t, "cause", cause), newJob(t, "effect", effect)}
+			jobs[0].Check = causeCheck
+			jobs[1].Check = effectCheck
+			cause.Interval = time.Minute
+			begin := time.Now()
+			s.SetJobs(jobs)
+			advance(90 * time.Second)
+			s.RunSoon("cause")
+			advance(time.Minute)
+			if got := cause.startsSince(begin); got != want {
+				t.Errorf("cheap=%t: started at %s, want %s", isCheap, got, want)
+			}
+		})
+	}
 }
 
 func TestResultsOfRuns(t *testing.T) {

@@ -32,6 +32,9 @@ type Check struct {
 	Faults []*Fault
 	// Workload checks look at what a drain takes away.
 	Workload bool
+	// Cheap checks run at once when another check finds a problem that they may explain. Others wait until a third of
+	// their interval has passed.
+	Cheap bool
 
 	Metrics  *Metrics
 	Settings func() Settings // with defaults
