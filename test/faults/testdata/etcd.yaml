@@ -54,7 +54,8 @@
     cause: ^(lost-quorum|etcd)$
     reason: connection refused|does not run|is stopped|is down|lost its quorum
     errors: none
-    changes: [etcd\.yaml]
+    changes: [etcd\.yaml on cp-1 and 2 more]
+    mayChange: etcd\.yaml # until the results of all three nodes have arrived
     step: {does: [undo], has: cp-1.*cp-2.*cp-3}
 
 - name: etcd-database-full
