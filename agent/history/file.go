@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	_ "github.com/ncruces/go-sqlite3/driver" // registers sqlite3
@@ -90,15 +91,31 @@ func (f *eventFile) open() error {
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o750); err != nil { // the disk may have been replaced
 		return err
 	}
+	if err := makePrivate(f.path); err != nil {
+		return err
+	}
 	// There is at most one transaction in a second, so each is synced: if the node dies, the last
 	// second is the one that matters. There is no write-ahead log, because SQLite would map it into
 	// memory, and a disk that hangs would stop the whole agent.
-	db, err := openDatabase(f.path, "_pragma=busy_timeout(5000)&_pragma=journal_mode(truncate)&_pragma=synchronous(full)&_pragma=cache_size(-256)")
+	const pragmas = "_pragma=busy_timeout(5000)&_pragma=journal_mode(truncate)&_pragma=synchronous(full)&_pragma=cache_size(-256)"
+	modeOfJournal := "&modeof=" + strings.ReplaceAll(url.QueryEscape(f.path), "+", "%20") // SQLite takes + literally
+	db, err := openDatabase(f.path, pragmas+modeOfJournal)
 	if err != nil {
 		return err
 	}
 	f.db = db
 	return f.migrate()
+}
+
+// makePrivate creates a file if it is missing, and hides it from other users. SQLite would let all users read it.
+func makePrivate(path string) error {
+	const mode = 0o600
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, mode)
+	if err != nil {
+		return err
+	}
+	_ = file.Chmod(mode) // some file systems have no modes
+	return file.Close()
 }
 
 // readVersion returns the version of the schema, or errForeign.

@@ -131,6 +131,28 @@ func TestMaxSize(t *testing.T) {
 	}
 }
 
+// The kubelet creates a directory that all users can read, and 0.3.0 has left such files in it.
+func TestFilesArePrivate(t *testing.T) {
+	f := newFile(t)
+	f.path += " a+b&c=100%"
+	for i := range 2 {
+		mustWrite(t, f, numberedEvents(i, 1))
+		f.close()
+		for _, path := range []string{f.path, f.path + "-journal"} {
+			info, err := os.Stat(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if mode := info.Mode().Perm(); mode != 0o600 {
+				t.Errorf("start %d: %s has the mode %o", i+1, path, mode)
+			}
+			if err := os.Chmod(path, 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
 // If the file was mapped into memory, a disk that hangs would stop the whole agent.
 func TestFileIsNotMapped(t *testing.T) {
 	f := newFile(t)
