@@ -76,7 +76,7 @@ func (s *script) run(ctx context.Context, r *result) {
 		s.judgePerfdata(r, printed)
 	case code == 1 || code == 2:
 		status := health.Status(code)
-		r.Find(status, "reports %s: %s", status, message)
+		r.Find(min(status, r.severity), "reports %s: %s", status, message)
 		s.judgePerfdata(r, printed)
 	case code == 3:
 		r.Unknown("reports unknown: %s", message)

@@ -54,6 +54,11 @@ func TestScript(t *testing.T) {
 	}
 }
 
+func TestScriptThatOnlyWarns(t *testing.T) {
+	it := item{Severity: "warning", Script: &script{Shell: "echo sdb failed; exit 2"}}
+	runItem(t, checktest.Env(), it).Expect("mine", health.Warning, "mine reports critical: sdb failed")
+}
+
 func TestThresholds(t *testing.T) {
 	s := &script{
 		Shell:      `echo "OK | load1=0.5;5;10;0 'free space'=12.5%;10:;5: size=2KB;;;0;"; echo long text; echo "more | time=250ms"; echo "c=17c bad=x u=U"`,
