@@ -183,7 +183,8 @@ func (m *member) queryStatus(ctx context.Context, start time.Time) {
 	m.why = probe.Cause(m.err, time.Since(start))
 	// The error of an HTTP request is more exact than that of gRPC.
 	response := probe.GetWith(ctx, m.httpClient, m.url+"/version")
-	if ctx.Err() == nil && response.Err != nil {
+	hadTime := ctx.Err() == nil && !probe.TimedOut(m.err)
+	if hadTime && response.Err != nil {
 		m.err = response.Err
 		m.why = response.Why()
 	}

@@ -28,6 +28,9 @@ const (
 	unsolicitedReply = "what answers there does not speak HTTP: it talks without being asked"
 )
 
+// minWait is the shortest wait that a reason states. After a shorter one, earlier requests have used up the time.
+const minWait = 10 * time.Millisecond
+
 // TimedOut reports whether err means that the time of the request was over.
 func TimedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) ||
@@ -35,7 +38,7 @@ func TimedOut(err error) bool {
 }
 
 // Cause returns the innermost reason of a failed request, such as "connection refused", without
-// the text that libraries put before it. waited is how long the request took.
+// the text that libraries put before it. waited is how long the request took, or 0 if that is not known.
 func Cause(err error, waited time.Duration) string {
 	var errno syscall.Errno
 	var dnsErr *net.DNSError
@@ -89,6 +92,9 @@ func IsUnknownName(err error) bool {
 }
 
 func noAnswer(waited time.Duration) string {
+	if waited < minWait {
+		return "no answer in time"
+	}
 	return "no answer within " + text.Seconds(waited.Round(time.Millisecond).Seconds())
 }
 

@@ -54,6 +54,14 @@ func TestCause(t *testing.T) {
 	}
 }
 
+func TestTimeoutWithoutWait(t *testing.T) {
+	for _, waited := range []time.Duration{0, 2 * time.Millisecond} {
+		if got := Cause(context.DeadlineExceeded, waited); got != "no answer in time" {
+			t.Errorf("after %v: %q", waited, got)
+		}
+	}
+}
+
 // After a timeout, the reason includes what the request was waiting for.
 func TestWhy(t *testing.T) {
 	for name, c := range map[string]struct {
