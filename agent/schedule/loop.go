@@ -23,8 +23,8 @@ const (
 )
 
 var (
-	errEarlierRun = errors.New("a run with the earlier settings has not finished")
-	errStartHangs = errors.New("its start has not finished: a disk may hang")
+	errEarlierRun = errors.New("a run of a check with its earlier settings has not finished")
+	errStartHangs = errors.New("the start of a check has not finished: a disk may hang")
 )
 
 // loop starts one check and runs it again and again. It is used by one goroutine.

@@ -154,7 +154,7 @@ func TestResultsOfRuns(t *testing.T) {
 			},
 			steps: []step{
 				{time.Second, []string{"one/run unknown: no credentials"}},
-				{10 * time.Second, []string{"one/run unknown: not finished within its timeout of 5s: context deadline exceeded"}},
+				{10 * time.Second, []string{"one/run unknown: the one check has not finished within its timeout of 5s: context deadline exceeded"}},
 			},
 		},
 		"interrupted, but without an error": {
@@ -213,13 +213,13 @@ func TestResultsOfRuns(t *testing.T) {
 			steps: []step{
 				{20 * time.Second, []string{
 					"one/a warning: a is slow",
-					"one/b ok: " + notConfirmed + "unknown, run 1 of 2: the one check is incomplete: no result for b: has not finished since it started at 2000-01-01 00:00:13 UTC",
-					"one/run unknown: has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/b ok: " + notConfirmed + "unknown, run 1 of 2: the one check is incomplete: no result for b: the one check has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/run unknown: the one check has not finished since it started at 2000-01-01 00:00:13 UTC",
 				}},
 				{20 * time.Second, []string{
-					"one/a unknown: the one check is incomplete: no result for a: has not finished since it started at 2000-01-01 00:00:13 UTC",
-					"one/b unknown: the one check is incomplete: no result for b: has not finished since it started at 2000-01-01 00:00:13 UTC",
-					"one/run unknown: has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/a unknown: the one check is incomplete: no result for a: the one check has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/b unknown: the one check is incomplete: no result for b: the one check has not finished since it started at 2000-01-01 00:00:13 UTC",
+					"one/run unknown: the one check has not finished since it started at 2000-01-01 00:00:13 UTC",
 				}},
 				{30 * time.Second, []string{"one/a warning: a is slow", "one/b ok"}},
 			},

@@ -29,6 +29,7 @@ type outcome struct {
 
 // execution is one run of a check.
 type execution struct {
+	job    string // its full name
 	began  time.Time
 	report *check.Report
 	done   chan struct{} // closed when the run has returned
@@ -42,6 +43,7 @@ type execution struct {
 func (j *Job) execute(ctx context.Context, run check.Run, logger log.Logger) (o outcome, done <-chan struct{}) {
 	timing := j.Configured.Schedule()
 	e := &execution{
+		job:    j.fullName(),
 		began:  time.Now(),
 		report: check.NewReport(time.Now),
 		done:   make(chan struct{}),
@@ -68,7 +70,7 @@ func (j *Job) execute(ctx context.Context, run check.Run, logger log.Logger) (o 
 func (e *execution) finishedOutcome(timeout time.Duration) outcome {
 	err := e.err
 	if e.interrupted && errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("not finished within its timeout of %v: %w", timeout, err)
+		err = fmt.Errorf("the %s check has not finished within its timeout of %v: %w", e.job, timeout, err)
 	}
 	content := e.report.Close(err == nil)
 	return outcome{
@@ -82,7 +84,7 @@ func (e *execution) finishedOutcome(timeout time.Duration) outcome {
 func (e *execution) overdueOutcome() outcome {
 	return outcome{
 		Content: e.report.Close(false),
-		err:     fmt.Errorf("has not finished since it started at %s", e.began.UTC().Format("2006-01-02 15:04:05 UTC")),
+		err:     fmt.Errorf("the %s check has not finished since it started at %s", e.job, e.began.UTC().Format("2006-01-02 15:04:05 UTC")),
 		partial: true,
 		overdue: true,
 		took:    time.Since(e.began),

@@ -152,7 +152,7 @@ func TestGroup(t *testing.T) {
 		s.SetJobs([]Job{group})
 		advance(19 * time.Second)
 		wantResults(t, s, "own/quick critical: quick is broken",
-			"own/run of hung unknown: has not finished since it started at 2000-01-01 00:00:00 UTC",
+			"own/run of hung unknown: the own/hung check has not finished since it started at 2000-01-01 00:00:00 UTC",
 			"own/slow unknown: slow is broken; not yet confirmed as critical, run 2 of 3")
 
 		group.Configured = fakeGroup{every10s, map[string]check.Settings{"quick": quick}}
