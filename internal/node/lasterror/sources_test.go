@@ -73,6 +73,14 @@ func TestWhichLogIsRead(t *testing.T) {
 			installer: []string{"/run/cri-dockerd.sock"}, logs: logs{"/var/log/cri-docker.log": logrus("fatal", "bad flag", 5)},
 			kind: fault.CRIKind, form: fault.NotRunning, source: "/var/log/cri-docker.log", want: "bad flag",
 		},
+		"Docker returns errors": {
+			logs: logs{"/var/log/docker.log": logrus("error", "cannot open the database", 9, 5, 1)},
+			kind: fault.DockerKind, form: fault.ReturnsErrors, source: "/var/log/docker.log", want: "cannot open the database",
+		},
+		"Docker cleans up after a container that has not started": {
+			logs: logs{"/var/log/docker.log": logrus("error", "b8bf7eab8809 cleanup: failed to delete container from containerd: no such container", 9, 5, 1)},
+			kind: fault.DockerKind, form: fault.NoContainers,
+		},
 		"a reason before a wait": {
 			logs: logs{awsPod: awsWaits, "/var/log/aws-routed-eni/ipamd.log": logrus("error", "Initialization failure: no role", 9)},
 			kind: fault.PodsKind, form: fault.Crashes, subject: "kube-system/aws-node-x7k2p", source: "/var/log/aws-routed-eni/ipamd.log", want: "no role",
