@@ -51,7 +51,6 @@ var APIAddressKind = &Kind{
 	NeedsAction: true,
 	Reasons:     []Form{Taken},
 	Uses:        []Use{{Fault: Silent}},
-	BlamedLogs:  []Log{{Balancer: true, Forms: []Form{"", Flapping}}},
 	ChangedBy:   []Thing{VirtualAddressSetup},
 	Placeholder: "ADDRESS",
 	Steps: []Step{
