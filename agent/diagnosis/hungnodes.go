@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"time"
+
 	"github.com/grapevine-mesh/grapevine/internal/fault"
 	"github.com/grapevine-mesh/grapevine/internal/health"
 )
@@ -11,15 +13,25 @@ func findHungNodes(c *clusterState) {
 	c.hung = map[string]bool{}
 	for _, p := range c.problems {
 		for _, node := range p.unansweredNodes() {
-			if !c.agentless[node] {
-				continue
-			}
-			sinceLastFrame := p.Start().Sub(c.listed[node].lastSeen(c.now))
-			if -shortDelay <= sinceLastFrame && sinceLastFrame <= usualDelay {
+			if c.failed[node] == nil && c.hasLostAgentAt(node, p.Start()) {
 				c.hung[node] = true
 			}
 		}
 	}
+	for node, failed := range c.failed {
+		if failed.Form == fault.KubeletSilent && c.hasLostAgentAt(node, failed.Since) {
+			c.hung[node] = true
+		}
+	}
+}
+
+// hasLostAgentAt reports whether the kernel of a node answers, and its agent has stopped at about that moment.
+func (c *clusterState) hasLostAgentAt(node string, moment time.Time) bool {
+	if !c.agentless[node] {
+		return false
+	}
+	sinceLastFrame := moment.Sub(c.listed[node].lastSeen(c.now))
+	return -shortDelay <= sinceLastFrame && sinceLastFrame <= usualDelay
 }
 
 // unansweredNodes returns the other nodes on which p has found a component of the cluster that does not answer.

@@ -5,6 +5,8 @@ import (
 
 	"github.com/grapevine-mesh/grapevine/agent/diagnosis"
 	"github.com/grapevine-mesh/grapevine/collectors"
+	"github.com/grapevine-mesh/grapevine/internal/fault"
+	"github.com/grapevine-mesh/grapevine/internal/health"
 )
 
 func TestHungNodeOrOnlyItsAgent(t *testing.T) {
@@ -27,5 +29,26 @@ func TestHungNodeOrOnlyItsAgent(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+// The cause stays the same when Kubernetes has taken the DNS server of the node out of its Service.
+func TestHungNodeOrOnlyItsKubelet(t *testing.T) {
+	for name, c := range map[string]struct {
+		form   fault.Form
+		minute int
+		want   string
+	}{
+		"both stop together":       {fault.KubeletSilent, 10, "critical: n2 does not respond (0)"},
+		"the kubelet stops later":  {fault.KubeletSilent, 20, "critical: n2 is up, but its kubelet does not report (0)"},
+		"the kubelet does not run": {fault.KubeletStopped, 10, "critical: n2 is up, but its kubelet does not run (0)"},
+	} {
+		s := parseExample(t, `
+			10m n2 down
+			10m n1 unknown host-network n2 blames=agent@n2`)
+		s.FailedNodes = []health.FailedNode{{Node: "n2", Form: c.form, Since: atMinute(c.minute)}}
+		if prepared.Fresh().Diagnose(s); verdict(s) != c.want {
+			t.Errorf("%s: %q, want %q", name, verdict(s), c.want)
+		}
 	}
 }

@@ -131,7 +131,7 @@ func nodeAwayProblem(n *Node, now time.Time) *Problem {
 func (c *clusterState) silentProblem(n *Node) *Problem {
 	p := n.silence(health.Critical, c.now)
 	switch {
-	case c.failed[n.Node] != nil:
+	case c.failed[n.Node] != nil && !c.hung[n.Node]:
 		return c.failureProblem(n, c.failed[n.Node])
 	case n.Maintenance != "":
 		p.Status = health.Unknown

@@ -14,12 +14,16 @@
     step: {does: [look], has: other side|console}
 
 - name: node-hangs
-  injected: SIGSTOP to all processes on node-1; its kernel still answers pings
+  injected: SIGSTOP to all processes on node-1; its kernel still answers pings, for 90 s
+  hold: 90s
+  notifies: true
   inject: {freeze: node-1}
   after: {from outside: {thaw: node-1}}
   expect:
     cause: ^silent$
     node: node-1
+    says: stopped answering at the same time
+    warning: ^agent$ # until another program on the node is missed
     reason: does not respond|unreachable
     errors: none
     step: {does: [look], has: console}
