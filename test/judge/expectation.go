@@ -30,7 +30,10 @@ type Expectation struct {
 	Critical bool // a warning is not enough
 	// Intermittent is for a program that works between its exits. An answer without any cause is true then.
 	Intermittent bool
-	Warning      string // the ID of another cause that is true, as long as it is only a warning
+	// CutsOff is for a fault that cuts Node off from the mesh. It misses the others one by one, and names them until it
+	// knows of the partition. These answers are not judged.
+	CutsOff bool   `yaml:"cutsOff"`
+	Warning string // the ID of another cause that is true, as long as it is only a warning
 
 	// Reason is in the text, the details or the evidence of the cause, and on a terminal of 80 columns and 24 rows. There
 	// its spaces are ignored, because lines also break within paths.
@@ -92,6 +95,12 @@ func (e Expectation) isCause(cause diagnosis.Cause) bool {
 // IsFirstOf reports whether the first of the causes names the fault.
 func (e Expectation) IsFirstOf(causes []diagnosis.Cause) bool {
 	return len(causes) > 0 && e.isCause(causes[0])
+}
+
+// isBeingCutOff reports whether an answer is of a node that is cut off, and does not know that yet.
+func (e Expectation) isBeingCutOff(s *diagnosis.Status) bool {
+	isSilentNode := func(cause diagnosis.Cause) bool { return cause.ID == string(fault.Silent) }
+	return e.CutsOff && s.Node == e.Node && slices.ContainsFunc(s.Causes, isSilentNode)
 }
 
 // Allows reports whether a cause is true during the fault.

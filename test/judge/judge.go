@@ -50,6 +50,9 @@ const maxMistakes = 20
 
 // Add judges an answer. It reports whether that has changed the verdict.
 func (j *Judge) Add(s *diagnosis.Status) (isNews bool) {
+	if j.expect.isBeingCutOff(s) {
+		return false
+	}
 	isNamed := j.expect.IsFirstOf(s.Causes)
 	if !slices.Contains(j.namedBy, s.Node) {
 		if !isNamed {

@@ -131,6 +131,22 @@ func TestIntermittentCause(t *testing.T) {
 	}
 }
 
+func TestOnlyTheNodeThatIsCutOffMayMissOthers(t *testing.T) {
+	expect := wrongType
+	expect.CutsOff = true
+	for node, want := range map[string]int{"node-1": 0, "node-2": 1} {
+		j := New(expect, "node-2", nil)
+		j.Add(rightAnswer())
+		s := rightAnswer()
+		s.Node = node
+		s.Causes = append(s.Causes, diagnosis.Cause{Group: diagnosis.Group{ID: "silent"}})
+		j.Add(s)
+		if got := j.Verdict(rightScreen); len(got) != want {
+			t.Errorf("on %s: got %q, want %d complaints", node, got, want)
+		}
+	}
+}
+
 // Another problem with the same ID does not name a fault whose cause has to say something.
 func TestCauseSays(t *testing.T) {
 	fullDatabase := Expectation{Cause: "^etcd$", Says: "of its database quota"}

@@ -100,6 +100,7 @@
   after: {Lower the MTU to: {node-1: iptables -t raw -F}}
   expect:
     cause: ^mtu$
+    cutsOff: true
     node: node-1
     reason: 1400 bytes pass
     errors: none
