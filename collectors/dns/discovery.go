@@ -126,11 +126,14 @@ func udpPort(slice discoveryv1.EndpointSlice) uint16 {
 }
 
 // removeReplaced removes endpoints that do not answer and are no longer listed: their pods have been
-// replaced since the last refresh.
+// replaced since the last refresh. If the Service loses queries, it may have a new endpoint, which the next run queries.
 func (d *discovery) removeReplaced(ctx context.Context, servers []*server) []*server {
 	isSilentEndpoint := func(s *server) bool { return s.endpoint != nil && !s.answered() }
-	isSilent := func(s *server) bool { return s.isClusterDNS() && !s.answered() } // the Service may have changed, too
-	if !slices.ContainsFunc(servers, isSilent) || lacksPermission(d.err) {
+	losesQueries := func(s *server) bool {
+		hasLostQueries := !s.answered() || s.earlierProblem() != ""
+		return s.isClusterDNS() && hasLostQueries
+	}
+	if !slices.ContainsFunc(servers, losesQueries) || lacksPermission(d.err) {
 		return servers
 	}
 	d.refresh(ctx, 10*time.Second)

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,6 +115,23 @@ func TestEndpoints(t *testing.T) {
 	}
 	c.ClusterDNS = []netip.AddrPort{deadService}
 	run.Run(t).Expect(deadService.String(), health.Critical, "does not answer, but its endpoints do: ")
+	c.ClusterDNS = []netip.AddrPort{alive}
+
+	// A pod has become ready since the last refresh, and then its node has failed.
+	var queries atomic.Int32
+	lossy := serve(t, "udp tcp", func(query *dns.Msg, udp bool) *dns.Msg {
+		if udp && query.Question[0].Name == apiName && queries.Add(1) == 1 {
+			return nil
+		}
+		return answers(query, udp)
+	})
+	c.ClusterDNS = []netip.AddrPort{lossy}
+	c.discovery.endpoints = nil
+	c.discovery.refreshedAt = time.Now().Add(-time.Minute)
+	run.Run(t).Expect(lossy.String(), health.Warning, "answers only some of the queries")
+	if len(c.discovery.endpoints) != 3 {
+		t.Errorf("the endpoints after a lost query: %+v", c.discovery.endpoints)
+	}
 	c.ClusterDNS = []netip.AddrPort{alive}
 
 	kubectl("", "-n", "kube-system", "delete", "endpointslice", "coredns-c")
