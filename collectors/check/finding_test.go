@@ -39,3 +39,13 @@ func TestTypedFieldsOfFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestFindingsWithTheSameSummary(t *testing.T) {
+	r := NewReport(time.Now)
+	s := r.About("n2", "path to n2")
+	s.Critical("loses packets: on the host network")
+	s.Critical("loses packets: on the pod network")
+	if v := r.Close(true).Verdicts[0]; v.Reason != "path to n2 loses packets: on the host network; on the pod network" {
+		t.Errorf("reason %q", v.Reason)
+	}
+}
