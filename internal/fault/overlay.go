@@ -38,7 +38,7 @@ var OverlayKind = &Kind{
 		{
 			On:      Kubectl,
 			Does:    Fix,
-			Text:    "If a route is missing, delete the pod of the CNI plugin on this node. It sets the routes again",
+			Text:    "If a node lacks a route, delete its pod of the CNI plugin. That sets the routes again",
 			Command: "{network plugin}",
 		},
 		{

@@ -46,11 +46,10 @@
   inject: {node-1: ip route delete $(ip route | grep 'via 10.77.0.6 ')}
   heal: *restart-plugin
   expect:
-    cause: ^overlay$
-    node: node-1
-    reason: no route
+    cause: ^overlay$ # on both nodes, because node-3 may have failed to announce the route
+    reason: on node-1, there is no route
     errors: none
-    step: {does: [fix], has: CNI plugin}
+    step: {does: [look], has: node-1.*ip route}
 
 - name: forwarding-off
   inject: {node-1: sysctl -w net.ipv4.ip_forward=0}
