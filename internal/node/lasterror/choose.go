@@ -69,6 +69,21 @@ type run struct {
 func (r *run) first() time.Time { return r.records[0].time }
 func (r *run) last() time.Time  { return r.records[len(r.records)-1].time }
 
+// dropShutdown removes what a program has logged after a signal to stop since a moment, unless that has a fatal error.
+// A plain file stays whole, because it may continue with the next start.
+func (r *run) dropShutdown(since time.Time) {
+	for i := range slices.Backward(r.records) {
+		line := &r.records[i]
+		if line.run == "" || line.level == fatal || line.time.Before(since) {
+			return
+		}
+		if line.isSignal() {
+			r.records = r.records[:i+1]
+			return
+		}
+	}
+}
+
 // runs splits a log, the oldest run first. A plain file counts as one run.
 func (e *excerpt) runs() (runs []run) {
 	for rest := e.records; len(rest) > 0; {
@@ -87,6 +102,9 @@ func (q *question) choose(log excerpt) (record, bool) {
 	runs := log.runs()
 	if len(runs) == 0 {
 		return record{}, false
+	}
+	if q.isDown() {
+		runs[len(runs)-1].dropShutdown(q.began.Add(-detectionDelay))
 	}
 	habits := q.findHabits(runs)
 	if exit, ok := q.findExit(runs, habits); ok {
