@@ -19,7 +19,7 @@ var DockerKind = &Kind{
 	Late:       true,
 	ChangedBy:  []Thing{RuntimeSetup, InstallerFiles},
 	Conditions: []ConditionRule{{Condition: ContainerRuntimeReady}},
-	Logs:       []Log{{Unit: "docker", Forms: []Form{"", NotRunning, Hangs, ReturnsErrors}}}, // of a failed container it logs only the cleanup
+	Logs:       []Log{{Unit: "docker", Forms: []Form{"", NotRunning, Hangs, ReturnsErrors}}}, // if a container fails, the log has only errors of the cleanup
 	Steps:      lookBeforeRestart("Docker", showDockerLog, restartDocker),
 	Forms:      withRuntimeForms("Docker", showDockerLog, restartDocker, map[Form]Variant{}),
 	Avoid:      "Without live-restore the restart ends its containers.",

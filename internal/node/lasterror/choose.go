@@ -69,7 +69,7 @@ type run struct {
 func (r *run) first() time.Time { return r.records[0].time }
 func (r *run) last() time.Time  { return r.records[len(r.records)-1].time }
 
-// dropShutdown removes what a program has logged after a signal to stop since a moment, unless that has a fatal error.
+// dropShutdown removes the lines after a signal to stop, unless one of them is fatal. Signals before since do not count.
 // A plain file stays whole, because it may continue with the next start.
 func (r *run) dropShutdown(since time.Time) {
 	for i := range slices.Backward(r.records) {
