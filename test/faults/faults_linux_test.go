@@ -19,6 +19,9 @@ var (
 	routineDuration = flag.Duration("routine", time.Minute, "how long the routine of operators and the messy day last")
 )
 
+// pauseBetweenFaults is longer than the time within which agents take a problem that returns for the same one.
+const pauseBetweenFaults = 12 * time.Second
+
 func TestFaults(t *testing.T) {
 	need.Target(t, "faults", "kubeadm", "containerd", "runc", "iptables", "nft", "dnsmasq", "dbus-daemon", "systemctl", "haproxy", "arping", "script")
 	inFiles, err := readFaults(faultFiles...)
@@ -89,6 +92,7 @@ func (c *cluster) awaitReady(t *testing.T, f fault) {
 	case f.replacesCluster:
 	case f.onlyTestsAdvice():
 		c.AwaitRepaired(t)
+		time.Sleep(pauseBetweenFaults)
 	case f.testsReason:
 		c.awaitRecovery(t)
 	default:

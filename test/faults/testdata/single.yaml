@@ -99,7 +99,7 @@
   after: {find where packets stop: {site: heal the network}}
   expect:
     cause: ^split$
-    reason: partitioned
+    reason: node-2 reaches none of the other
     errors: none
     step: {does: [look], has: other side|console}
 
