@@ -69,6 +69,7 @@ func (c *cluster) run(t *testing.T, f fault, all []fault) {
 		case f.onlyTestsAdvice():
 			c.record(t, f, func(rec *recording) { rec.observe(1) })
 			c.AwaitRepaired(t)
+			time.Sleep(pauseBetweenFaults)
 		case f.testsReason:
 			try.Must(t, document(all, f, c.lookForReason(t, f)))
 		default:
@@ -92,7 +93,6 @@ func (c *cluster) awaitReady(t *testing.T, f fault) {
 	case f.replacesCluster:
 	case f.onlyTestsAdvice():
 		c.AwaitRepaired(t)
-		time.Sleep(pauseBetweenFaults)
 	case f.testsReason:
 		c.awaitRecovery(t)
 	default:
